@@ -77,18 +77,7 @@ impl Authority {
             Some(dns) => dns,
             None => {
                 let dns = free_address()?;
-                let management = free_address()?.to_string();
-                let options = [
-                    ("-dns01", dns.to_string()),
-                    ("-management", management),
-                    ("-defaultIPv4", "127.0.0.1".to_owned()),
-                    ("-defaultIPv6", String::new()),
-                    ("-http01", String::new()),
-                    ("-https01", String::new()),
-                    ("-tlsalpn01", String::new()),
-                ];
-                let options = options.map(|(name, value)| [name.to_owned(), value]);
-                children.push(run("pebble-challtestsrv", options.as_flattened())?);
+                children.push(run("pebble-challtestsrv", &name_server_arguments(dns)?)?);
                 dns
             }
         };
@@ -148,4 +137,19 @@ async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
             tokio::io::copy_bidirectional(&mut from, &mut to).await
         });
     }
+}
+
+/// Has the authority's own name server say of every name that it is on this machine, and nothing else.
+fn name_server_arguments(address: SocketAddr) -> Result<Vec<String>> {
+    let options = [
+        ("-dns01", address.to_string()),
+        ("-management", free_address()?.to_string()),
+        ("-defaultIPv4", "127.0.0.1".to_owned()),
+        ("-defaultIPv6", String::new()),
+        ("-http01", String::new()),
+        ("-https01", String::new()),
+        ("-tlsalpn01", String::new()),
+    ];
+    let pairs = options.map(|(name, value)| [name.to_owned(), value]);
+    Ok(pairs.concat())
 }
