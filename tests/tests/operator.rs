@@ -356,6 +356,17 @@ async fn an_export_that_fails_leaves_the_old_one_as_it_was() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_never_replaces_the_configuration() -> Result<()> {
+    let (pool, ..) = stopped_pool().await?;
+    let before = fs::read(pool.config_file())?;
+    let file = pool.config_file().display().to_string();
+    pool.node
+        .refusal(&["ledger", "export"], &["--output", &file])?;
+    ensure!(fs::read(pool.config_file())? == before);
+    Ok(())
+}
+
 /// A name from a machine with another encoding.
 fn gruesse() -> OsString {
     OsString::from_vec(b"Gr\xfc\xdfe".to_vec())

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
 use raftpool_api::TableWriter;
 use raftpool_api::dto::export::{Amounts, ExportRow, export, miners_accounts};
@@ -77,6 +77,11 @@ async fn write(args: &ExportArgs) -> anyhow::Result<()> {
     let selection = selection(args, config.raw.pool.network)?;
     let out = match &args.output {
         Some(file) => {
+            let places = (file.canonicalize(), args.config.canonicalize());
+            ensure!(
+                !matches!(places, (Ok(output), Ok(config)) if output == config),
+                "--output names the configuration, which the export would replace"
+            );
             let begun = WholeFile::replacing(file);
             Out::File(begun.with_context(|| format!("make {}", file.display()))?)
         }

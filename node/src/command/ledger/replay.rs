@@ -17,16 +17,7 @@ pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
         }
         None => Box::new(BufReader::new(stdin())),
     };
-    let mut replay = Replay::default();
-    for (line, number) in lines.lines().zip(1..) {
-        let line = line.with_context(|| format!("read line {number}"))?;
-        let row = serde_json::from_str(&line)
-            .with_context(|| format!("line {number} is no line of an export"))?;
-        replay
-            .add(row)
-            .with_context(|| format!("in line {number}"))?;
-    }
-    let problems = replay.finish()?;
+    let problems = replay(lines)?;
     for problem in &problems {
         println!("{problem}");
     }
@@ -37,6 +28,31 @@ pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
         }
         false => Ok(ExitCode::FAILURE),
     }
+}
+
+/// Everything that does not add up. The mark and the empty lines that editors add do not count.
+fn replay(mut export: impl BufRead) -> anyhow::Result<Vec<String>> {
+    let beginning = export.fill_buf().context("read line 1")?;
+    ensure!(
+        !matches!(beginning, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]),
+        "the export was saved as UTF-16, as `>` of PowerShell does: save it as UTF-8, or export \
+         with --output"
+    );
+    let mut replay = Replay::default();
+    for (line, number) in export.lines().zip(1..) {
+        let line = line.with_context(|| format!("read line {number}"))?;
+        let line = line.trim_start_matches('\u{feff}').trim();
+        if line.is_empty() {
+            continue;
+        }
+        let row = serde_json::from_str(line).with_context(|| {
+            format!("line {number} is no line of an export made with `--format json`")
+        })?;
+        replay
+            .add(row)
+            .with_context(|| format!("in line {number}"))?;
+    }
+    replay.finish()
 }
 
 type Sums = BTreeMap<String, i128>;
@@ -176,11 +192,17 @@ mod tests {
 {"row":"miner","miner":"a","amounts":{"mature":"99"}}"#;
 
     fn problems(export: &str) -> anyhow::Result<Vec<String>> {
-        let mut replay = Replay::default();
-        for line in export.lines() {
-            replay.add(serde_json::from_str(line)?)?;
-        }
-        replay.finish()
+        replay(export.as_bytes())
+    }
+
+    #[test]
+    fn an_export_is_read_as_an_editor_saved_it_or_the_cause_is_named() {
+        let saved = format!("\u{feff}{}\r\n\r\n", EXPORT.replace('\n', "\r\n  \r\n"));
+        assert_eq!(problems(&saved).unwrap(), Vec::<String>::new());
+        let wide: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let cause = |bytes: &[u8]| replay(bytes).unwrap_err().to_string();
+        assert!(cause(&wide).contains("UTF-16"));
+        assert!(cause(b"index,kind\n").contains("--format json"));
     }
 
     #[test]
