@@ -1,9 +1,10 @@
 //! A node's certificates as it uses them, followed when the files change.
 
 use std::fs;
+use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tokio::time::MissedTickBehavior;
@@ -53,8 +54,9 @@ pub(crate) struct Material {
     stamp: Stamp,
 }
 
-/// What tells that a file was replaced.
-type Stamp = [Option<(SystemTime, u64)>; 4];
+/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
+/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
+type Stamp = [Option<u64>; 4];
 
 /// Whom the certificate in a directory is for.
 ///
@@ -330,8 +332,9 @@ impl Source {
         let given = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
         let [certificate, key, authority] = given.map(|name| Some(self.directory.join(name)));
         [certificate, key, authority, self.renewed.clone()].map(|path| {
-            let metadata = fs::metadata(path?).ok()?;
-            Some((metadata.modified().ok()?, metadata.len()))
+            let mut hasher = DefaultHasher::new();
+            hasher.write(&fs::read(path?).ok()?);
+            Some(hasher.finish())
         })
     }
 
@@ -425,6 +428,25 @@ mod tests {
         .unwrap();
         assert!(store.reload().unwrap());
         assert_eq!(store.generation(), 2);
+    }
+
+    #[test]
+    fn files_of_the_same_time_and_size_are_taken_up() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path();
+        let deploy = || {
+            issue(path, [3; 16], 7);
+            for name in [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE] {
+                let text = fs::read_to_string(path.join(name)).unwrap();
+                fs::write(path.join(name), format!("{text:\n<4096}")).unwrap();
+                let file = fs::File::open(path.join(name)).unwrap();
+                file.set_modified(std::time::UNIX_EPOCH).unwrap();
+            }
+        };
+        deploy();
+        let store = CertificateStore::open(path, IDENTITY).unwrap();
+        deploy();
+        assert!(store.reload().unwrap());
     }
 
     #[test]

@@ -2,9 +2,10 @@
 //! keep what they began with.
 
 use std::fs;
+use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tokio::time::MissedTickBehavior;
@@ -69,8 +70,9 @@ struct Material {
     stamp: Stamp,
 }
 
-/// What tells that a file was replaced.
-type Stamp = [Option<(SystemTime, u64)>; 2];
+/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
+/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
+type Stamp = [Option<u64>; 2];
 
 impl ServerCertificate {
     /// Reads a chain of certificates, the server's own first, and its key, both in PEM. Blocks.
@@ -202,7 +204,8 @@ fn read(path: &Path) -> Result<Vec<u8>, CertificateError> {
 
 fn stamp(certificate: &Path, key: &Path) -> Stamp {
     [certificate, key].map(|path| {
-        let metadata = fs::metadata(path).ok()?;
-        Some((metadata.modified().ok()?, metadata.len()))
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&fs::read(path).ok()?);
+        Some(hasher.finish())
     })
 }
