@@ -192,7 +192,7 @@ mod tests {
 {"row":"miner","miner":"a","amounts":{"mature":"99"}}"#;
 
     fn problems(export: &str) -> anyhow::Result<Vec<String>> {
-        replay(export.as_bytes())
+        replay(export.as_bytes()).map_err(|error| anyhow::anyhow!("{error:#}"))
     }
 
     #[test]
