@@ -2497,6 +2497,11 @@ export interface components {
       /** @description Release of the running program. */
       version: string | null;
     };
+    /**
+     * @description What miners are ordered by.
+     * @enum {string}
+     */
+    Ranking: "hashrate" | "window" | "paid";
     /** @description The mean over the newest blocks. */
     RecentEffort: {
       /**
@@ -2600,12 +2605,14 @@ export interface components {
        * @description Log index from which on the stream goes on.
        */
       index: number;
-      /**
-       * @description "too_old", "too_new" (this node has not come that far) or "too_slow" (the client has not read
-       *     for a minute).
-       */
-      reason: string;
+      /** @description Why. */
+      reason: components["schemas"]["ResetReason"];
     };
+    /**
+     * @description Why everything has to be asked for anew.
+     * @enum {string}
+     */
+    ResetReason: "too_old" | "too_new" | "too_slow";
     /** @description A miner's part of one block. */
     Reward: {
       /** @description What the miner gets of it. */
@@ -2790,7 +2797,7 @@ export interface components {
     /** @description The answer of `/api/v1/miners/top`. */
     TopMiners: {
       /** @description What they are ordered by. */
-      by: string;
+      by: components["schemas"]["Ranking"];
       /** @description The miners, the first one first. */
       items: components["schemas"]["TopMiner"][];
     };
