@@ -6,6 +6,7 @@
 mod commands;
 mod crash;
 mod member;
+mod strays;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -130,7 +130,8 @@ impl ClusterPool {
         bail!("nobody tells the cluster's status: {complaint}")
     }
 
-    /// Waits until the cluster says that all is well, and returns what it says.
+    /// Waits until the cluster says that all is well, and returns what it says. Blocks that a node took
+    /// with it when it died are acknowledged on the way.
     ///
     /// # Errors
     /// At the deadline, with what it said last.
@@ -139,6 +140,10 @@ impl ClusterPool {
             let health = self.health().await?;
             if health.is_healthy {
                 return Ok(Some(health));
+            }
+            let problems = health.status["problems"].to_string();
+            if problems.contains("stray_blocks") {
+                self.acknowledge_blocks_of_the_dead().await?;
             }
             // The error is what the time-out shows.
             bail!("{}", health.status)
