@@ -176,11 +176,18 @@ async fn mine(
         .into_iter()
         .find(|member| member.id != leader);
     let survivor = survivor.context("another node")?;
-    wait::until("the difficulty is in the books", DEADLINE, || async {
-        let known = stored_difficulty(&survivor, &way.worker()).await?;
-        Ok((way.is_fixed() || known >= reached).then_some(()))
-    })
-    .await?;
+    let stored = tokio::spawn(async move {
+        wait::until("the difficulty is in the books", DEADLINE, || async {
+            let known = stored_difficulty(&survivor, &way.worker()).await?;
+            Ok((way.is_fixed() || known >= reached).then_some(()))
+        })
+        .await
+    });
+    // An emulator reads jobs only while it mines: after a pause its next share would be stale.
+    while !stored.is_finished() {
+        ensure!(share(miner.share().await, &mut count)?, "the leader closed");
+    }
+    stored.await??;
     is_ready.send(way).await.context("the test is over")?;
     // Whoever waits for the others must see that nobody else will come.
     drop(is_ready);
