@@ -97,7 +97,9 @@ impl Scene {
     async fn refusals_are_told(&self, pairs: &mut [Pair]) -> Result<()> {
         let network = &self.pool.network;
         // Nobody's job grows old meanwhile.
-        network.control("auto_mine", json!({"every_ms": 0})).await?;
+        network
+            .control("auto_mine", json!({"every_ms": null}))
+            .await?;
         for pair in pairs {
             pair.is_answered().await?;
             let token = "00112233445566ff";
@@ -120,7 +122,7 @@ impl Scene {
         let told = load.stop_and_compare(&pool.members()).await?;
         ensure!(told.accepted > 100, "{told:?}");
         pool.network
-            .control("auto_mine", json!({"every_ms": 0}))
+            .control("auto_mine", json!({"every_ms": null}))
             .await?;
         wait::until("all nodes have the same books", DEADLINE, || async {
             let mut books = Vec::new();
