@@ -22,7 +22,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &["raftpool-ledger", "raftpool-chain", "raftpool-pow"],
     ),
     ("raftpool-payout", &["raftpool-ledger", "raftpool-chain"]),
-    ("raftpool-api", &["raftpool-ledger"]),
+    ("raftpool-secrets", &[]),
+    ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
+    ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
 ];
 

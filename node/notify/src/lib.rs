@@ -1,0 +1,3 @@
+//! Notices: what is told, and the ways it takes.
+
+#![forbid(unsafe_code)]

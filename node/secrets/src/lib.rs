@@ -1,0 +1,3 @@
+//! Sealing, passwords and second factors.
+
+#![forbid(unsafe_code)]
