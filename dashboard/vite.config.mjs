@@ -16,6 +16,8 @@ export default defineConfig({
     ),
   },
   build: {
+    // Elsewhere, the program need not be built anew; the browser tests go by the same variable.
+    outDir: process.env.RAFTPOOL_PAGES ?? "dist",
     target: "es2022",
     // Inlined files would be data: addresses, which the content security policy refuses.
     assetsInlineLimit: 0,

@@ -4,29 +4,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openPage, settled, shots } from "./browser.mjs";
-import { violations } from "./pages.mjs";
+import { violations } from "./look.mjs";
 import { json, startMiner, until } from "./pool.mjs";
+import { offerWallet, signWith } from "./wallet.mjs";
 
 const WORKER = "owned";
 const LABEL = "Cellar, left";
 /** More than is ever earned here: a payout from the pool to itself would only be in the way. */
 const THRESHOLD = { typed: "5000", atomic: "500000000000" };
-
-/** Has the wallet of the simulated network sign a text, as its owner would by hand. */
-function signWith({ url, user, password }) {
-  const authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
-  return async (text) => {
-    const response = await fetch(url, {
-      method: "POST",
-      headers: { authorization, "content-type": "application/json" },
-      body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "sign_data", params: text }),
-      signal: AbortSignal.timeout(10_000),
-    });
-    const { result, error } = await response.json();
-    assert.match(String(result), /^[0-9a-f]{128}$/, JSON.stringify(error));
-    return result;
-  };
-}
 
 export function ownershipTests(world) {
   test("the owner of an address proves it, and what they set holds on another node", async () => {
@@ -67,6 +52,30 @@ export function ownershipTests(world) {
       assert.deepEqual(complaints, []);
     } finally {
       stopMiner();
+      await close();
+    }
+  });
+
+  test("a wallet on the same machine signs over XSWD, once its user agrees", async () => {
+    const wallet = world.pool.wallet();
+    const { page, complaints, close } = await openPage(world.browser);
+    try {
+      const user = await offerWallet(page, signWith(wallet));
+      const answer = await page.goto(`${world.pool.api(1)}/miner/${wallet.address}?tab=settings`);
+      // A connection that the test answers itself is not held to the policy.
+      assert.match(
+        answer.headers()["content-security-policy"],
+        /connect-src[^;]* ws:\/\/127\.0\.0\.1:44325/,
+      );
+      await page.getByRole("button", { name: "Get a text to sign" }).click();
+      user.agrees = false;
+      await page.getByRole("button", { name: "Sign in the wallet" }).click();
+      await page.getByText("The request was declined in the wallet.").waitFor();
+      user.agrees = true;
+      await page.getByRole("button", { name: "Sign in the wallet" }).click();
+      await page.getByRole("region", { name: "Smallest payout" }).waitFor();
+      assert.deepEqual(complaints, []);
+    } finally {
       await close();
     }
   });

@@ -2,15 +2,12 @@
 // the content security policy is one), no finding of axe, nothing that moves when data arrives, and
 // no scrolling sideways. A picture of each is left in e2e/shots.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { measures, openPage, settled, shots } from "./browser.mjs";
+import { violations } from "./look.mjs";
 
-const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-const RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
 /** What Google's guidance calls good is a tenth; ours is to be next to nothing. */
 const SHIFT_MAX = 0.02;
 
@@ -64,16 +61,4 @@ async function look(world, { name, path, view, theme }) {
   } finally {
     await close();
   }
-}
-
-/** What axe finds, one line each. */
-export async function violations(page) {
-  await page.evaluate(axe);
-  const { violations: found } = await page.evaluate(
-    (values) => window.axe.run(document, { runOnly: { type: "tag", values } }),
-    RULES,
-  );
-  return found.flatMap((rule) =>
-    rule.nodes.map((node) => `${rule.id}: ${node.target.join(" ")}: ${node.failureSummary}`),
-  );
 }

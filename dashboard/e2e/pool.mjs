@@ -1,7 +1,7 @@
 // A real pool for the browser: `raftpool demo` with its simulated network, three nodes and miners,
 // on free ports and in a directory of its own.
-import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { execFile, spawn } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -27,10 +27,11 @@ export async function json(url) {
   return response.ok ? response.json() : null;
 }
 
-/** Starts a pool; `stop` ends it and removes what it wrote. */
-export async function startPool() {
+/** Starts a pool whose nodes have `env` as well; `stop` ends it and removes what it wrote. */
+export async function startPool(env) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
   const child = spawn(program, ["demo", "--directory", directory, "--plain", "--load", "25"], {
+    env: { ...process.env, ...env },
     stdio: ["ignore", "pipe", "pipe"],
   });
   let output = "";
@@ -48,18 +49,25 @@ export async function startPool() {
   };
   // The simulated network says where its wallet is, and whose.
   const network = () => JSON.parse(readFileSync(join(directory, "network.json"), "utf8"));
+  const operatorFile = join(directory, "operator.json");
   const isServing = (id) => (addresses(id)?.stratum.length ?? 0) > 0;
   await until(
     "the demo to serve",
     () => {
       if (child.exitCode !== null) throw new Error(`the demo ended: ${output}`);
-      return [1, 2, 3].every(isServing);
+      return [1, 2, 3].every(isServing) && existsSync(operatorFile);
     },
     START_DEADLINE_MS,
   );
   return {
     directory,
     api: (id) => `http://${addresses(id).api}`,
+    panel: (id) => `http://${addresses(id).panel}`,
+    config: (id) => join(directory, `node-${id}`, "raftpool.toml"),
+    operator: () => JSON.parse(readFileSync(operatorFile, "utf8")),
+    areReady: async (ids) =>
+      (await Promise.all(ids.map(addresses).map((node) => node && isReady(node)))).every(Boolean),
+    run,
     stratum: (id) => addresses(id).stratum[0],
     wallet: () => ({
       url: `${network().wallet}/json_rpc`,
@@ -79,12 +87,19 @@ export async function startPool() {
   };
 }
 
-/** Runs the program to its end. */
-function run(args) {
+async function isReady({ api }) {
+  return Boolean(await json(`http://${api}/readyz`).catch(() => null));
+}
+
+/** Runs the program to its end, and gives what it printed. */
+function run(args, input = "", env = {}) {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: "ignore" });
-    child.once("exit", (code) => (code === 0 ? resolve() : reject(new Error(`${args[0]} failed`))));
-    child.once("error", reject);
+    const options = { env: { ...process.env, ...env } };
+    const child = execFile(program, args, options, (error, output) =>
+      error ? reject(error) : resolve(output),
+    );
+    // A program that reads nothing may be gone already.
+    child.stdin.on("error", () => {}).end(input);
   });
 }
 

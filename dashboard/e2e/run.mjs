@@ -1,21 +1,48 @@
-// The dashboard in a browser, against a real three-node pool. One pool serves all tests, in their
-// order; the one that kills a node is the last.
+// The dashboard in a browser, against a real three-node pool. One pool serves all parts, in their
+// order; those that kill a node come last. `npm run browser -- accounts panel` runs only these.
 import { rmSync } from "node:fs";
 import { after, before, describe } from "node:test";
+import { accountTests } from "./accounts.mjs";
+import { startBalancer } from "./balancer.mjs";
 import { launch, shots } from "./browser.mjs";
 import { failoverTests } from "./failover.mjs";
 import { firstShareTests } from "./first-share.mjs";
+import { startMailbox } from "./mailbox.mjs";
 import { ownershipTests } from "./ownership.mjs";
 import { pageTests } from "./pages.mjs";
+import { panelTests } from "./panel.mjs";
 import { json, startPool, until } from "./pool.mjs";
 import { translationTests } from "./translated.mjs";
 
-const world = { browser: null, pool: null };
+const PARTS = {
+  pages: pageTests,
+  "first-share": firstShareTests,
+  ownership: ownershipTests,
+  translated: translationTests,
+  failover: failoverTests,
+  accounts: accountTests,
+  panel: panelTests,
+};
+const wanted = process.argv.slice(2);
+const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));
+if (unknown) {
+  console.error(`there is no part "${unknown}"; these are: ${Object.keys(PARTS).join(", ")}`);
+  process.exit(2);
+}
+
+const world = { browser: null, pool: null, balancer: null, mailbox: null };
 
 describe("dashboard", { concurrency: false }, () => {
   before(async () => {
-    rmSync(shots, { recursive: true, force: true });
-    world.pool = await startPool();
+    if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
+    let apis = [];
+    world.balancer = await startBalancer(() => apis);
+    world.mailbox = await startMailbox();
+    world.pool = await startPool({
+      ...world.mailbox.env,
+      RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
+    });
+    apis = [1, 2, 3].map(world.pool.api);
     world.browser = await launch();
     await until(
       "a first block",
@@ -26,10 +53,15 @@ describe("dashboard", { concurrency: false }, () => {
   after(async () => {
     await world.browser?.close();
     await world.pool?.stop();
+    world.balancer?.stop();
+    world.mailbox?.stop();
   });
-  pageTests(world);
-  firstShareTests(world);
-  ownershipTests(world);
-  translationTests(world);
-  failoverTests(world);
+  for (const [name, tests] of Object.entries(PARTS)) {
+    if (wanted.length > 0 && !wanted.includes(name)) continue;
+    describe(name, () => {
+      // The demo starts a node again that the part before has killed.
+      before(() => until("all nodes", () => world.pool.areReady([1, 2, 3]), 180_000));
+      tests(world);
+    });
+  }
 });

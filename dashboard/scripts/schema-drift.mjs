@@ -8,21 +8,28 @@ import { fileURLToPath } from "node:url";
 import openapiTypescript, { astToString } from "openapi-typescript";
 
 const dashboard = join(dirname(fileURLToPath(import.meta.url)), "..");
-const document = JSON.parse(readFileSync(join(dashboard, "openapi.json"), "utf8"));
-const committed = readFileSync(join(dashboard, "src/api/schema.d.ts"), "utf8");
-const made = astToString(await openapiTypescript(document));
-const formatted = execFileSync(
-  "node_modules/.bin/biome",
-  ["format", "--stdin-file-path=schema.d.ts"],
-  {
-    cwd: dashboard,
-    input: made,
-    encoding: "utf8",
-  },
-);
 // The command line puts a comment in front, which says nothing of the API.
 const bare = (text) => text.replace(/^\/\*\*[\s\S]*?\*\/\s*/, "");
-if (bare(committed) !== bare(formatted)) {
-  console.error("dashboard: src/api/schema.d.ts is not what openapi.json says; run: npm run gen");
-  process.exit(1);
+const TYPES = {
+  "openapi.json": "src/api/schema.d.ts",
+  "panel.openapi.json": "src/api/panel-schema.d.ts",
+};
+
+for (const [source, types] of Object.entries(TYPES)) {
+  const document = JSON.parse(readFileSync(join(dashboard, source), "utf8"));
+  const committed = readFileSync(join(dashboard, types), "utf8");
+  const made = astToString(await openapiTypescript(document));
+  const formatted = execFileSync(
+    "node_modules/.bin/biome",
+    ["format", "--stdin-file-path=schema.d.ts"],
+    {
+      cwd: dashboard,
+      input: made,
+      encoding: "utf8",
+    },
+  );
+  if (bare(committed) !== bare(formatted)) {
+    console.error(`dashboard: ${types} is not what ${source} says; run: npm run gen`);
+    process.exit(1);
+  }
 }

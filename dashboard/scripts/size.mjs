@@ -7,7 +7,8 @@ import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 
 const JAVASCRIPT_BYTES_MAX = 200_000;
-const dist = join(dirname(fileURLToPath(import.meta.url)), "..", "dist");
+const dist =
+  process.env.RAFTPOOL_PAGES ?? join(dirname(fileURLToPath(import.meta.url)), "..", "dist");
 const manifestFile = join(dist, "manifest.json");
 const manifest = JSON.parse(readFileSync(manifestFile, "utf8"));
 // It is of no use to visitors.
@@ -32,10 +33,15 @@ if (!entry) {
   process.exit(1);
 }
 const isJavascript = (file) => file.endsWith(".js");
+/** A page of a feature is loaded with the frames that the feature puts around its pages. */
+const framesOf = (page) =>
+  Object.keys(manifest)
+    .filter((key) => key.endsWith("-frame.tsx") && page.startsWith(`${dirname(key)}/`))
+    .flatMap((key) => [...needed(key)]);
 const pages = Object.keys(manifest)
   .filter((key) => /features\/.*page\.tsx$/.test(key))
   .map((key) => {
-    const files = [...new Set([...needed(entry), ...needed(key)])];
+    const files = [...new Set([...needed(entry), ...framesOf(key), ...needed(key)])];
     return { key, bytes: sum(files.filter(isJavascript)), files };
   })
   .sort((a, b) => b.bytes - a.bytes);

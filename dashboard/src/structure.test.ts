@@ -20,7 +20,7 @@ const ALLOWED: Record<string, string[]> = {
 };
 const TYPES_ALLOWED: Record<string, string[]> = { ui: ["api"] };
 
-type Import = { from: string; to: string; isType: boolean };
+type Import = { from: string; to: string; isType: boolean; isLazy: boolean };
 
 function importsOf(file: string, text: string): Import[] {
   const found = text.matchAll(
@@ -30,6 +30,7 @@ function importsOf(file: string, text: string): Import[] {
     from: file,
     to: resolved(file, first ?? second ?? ""),
     isType: type !== undefined,
+    isLazy: second !== undefined,
   }));
 }
 
@@ -73,6 +74,32 @@ test("an import of another feature, or upwards, would be found", () => {
   expect(offences({ "./lib/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
   expect(offences({ "./ui/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
   expect(offences({ "./ui/a.ts": 'import type { X } from "@/api/b";' })).toHaveLength(0);
+});
+
+/** A file and all that is loaded with it. */
+function loadedWith(file: string, loaded = new Set<string>()): Set<string> {
+  const text = sources[file];
+  if (text === undefined || loaded.has(file)) return loaded;
+  loaded.add(file);
+  for (const { to, isType, isLazy } of importsOf(file, text)) {
+    if (isType || isLazy) continue;
+    for (const ending of [".ts", ".tsx", "/index.ts"]) loadedWith(`./${to}${ending}`, loaded);
+  }
+  return loaded;
+}
+
+test("accounts and the panel are loaded only where they are opened", () => {
+  const ofPanel = /^\.\/(features|api|lib\/messages)\/panel/;
+  const ofAccounts = /^\.\/(features|api|ui|lib\/messages)\/(account|groups|notices|login|private)/;
+  const pages = Object.keys(sources).filter((file) => /(main|page|frame|tab)\.tsx$/.test(file));
+  const loading = (part: RegExp) =>
+    pages.filter((page) => [...loadedWith(page)].some((file) => part.test(file)));
+  expect(loadedWith("./main.tsx")).toContain("./routes/account.ts");
+  expect(loading(ofAccounts)).toContain("./features/panel/page.tsx");
+  expect(loading(ofPanel).filter((page) => !ofPanel.test(page))).toEqual([]);
+  expect(
+    loading(ofAccounts).filter((page) => !ofAccounts.test(page) && !ofPanel.test(page)),
+  ).toEqual([]);
 });
 
 test("what a machine reads is never translated", () => {

@@ -9,6 +9,8 @@ import type { paths } from "./schema";
 const ANSWER_TIMEOUT_MS = 8_000;
 /** A node that answers so is there and cannot serve; another one may. */
 const ELSEWHERE = new Set([502, 503, 504]);
+const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
+const FROM_BETWEEN = new Set([502, 504]);
 
 /** An answer that is none, in the words of the API's problem documents. */
 export class ApiError extends Error {
@@ -26,6 +28,14 @@ export class ApiError extends Error {
 /** Whether the thing asked for does not exist, as opposed to could not be asked for. */
 export function isMissing(error: unknown): boolean {
   return error instanceof ApiError && error.status === 404;
+}
+
+/** Whether a change that failed may have been made all the same. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  if (!(error instanceof ApiError)) return true;
+  const { status, code } = error;
+  if (status >= 400 && status < 500) return false;
+  return UNKNOWN_CODES.has(code) || FROM_BETWEEN.has(status) || status < 400;
 }
 
 /** Asks the node in use, and each of the others at most once when it does not answer. */
@@ -54,6 +64,15 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
       }
     }
     leaveBase(base);
+  }
+}
+
+/** Asks the page's own origin, for what other origins are not told. */
+export async function fetchFromOrigin({ url, signal }: Request): Promise<Response> {
+  try {
+    return await fetch(url, { signal: withTimeout(signal) });
+  } catch (error) {
+    throw signal.aborted ? error : new ApiError(0, "no_answer", common.noAnswer);
   }
 }
 
@@ -91,7 +110,7 @@ export async function doneOf(answer: Promise<{ error?: unknown; response: Respon
   if (!response.ok) throw problemOf(response.status, error);
 }
 
-function problemOf(status: number, body: unknown): ApiError {
+export function problemOf(status: number, body: unknown): ApiError {
   const field = (name: string) => {
     const value = (body as Record<string, unknown> | undefined)?.[name];
     return typeof value === "string" ? value : undefined;

@@ -4,7 +4,7 @@
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
-import { ApiError, client, dataOf, doneOf } from "./client";
+import { ApiError, client, dataOf, doneOf, type fetchFromAnyNode } from "./client";
 import type { components } from "./schema";
 import { beginSession, endSession, sessionOf } from "./session";
 
@@ -18,16 +18,6 @@ export type MadeToken = Schemas["OwnTokenMade"];
 type Proof = Schemas["OpenSession"];
 
 const OF_MINER = "/api/v1/miners/{address}";
-const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
-const FROM_BETWEEN = new Set([502, 504]);
-
-/** Whether a change that failed may have been made all the same. */
-export function isOutcomeUnknown(error: unknown): boolean {
-  if (!(error instanceof ApiError)) return true;
-  const { status, code } = error;
-  if (status >= 400 && status < 500) return false;
-  return UNKNOWN_CODES.has(code) || FROM_BETWEEN.has(status) || status < 400;
-}
 
 /** A text to be signed by the wallet of an address. */
 export function askChallenge(address: string) {
@@ -42,15 +32,21 @@ export async function proveAddress(address: string, body: Proof): Promise<void> 
   beginSession(address, { secret: proved.session, ends_at_ms });
 }
 
-/** Asks with the session of an address, and forgets it when the node does not know it. */
+/**
+ * Asks with the session of an address, and forgets it when the node does not know it. Without one it
+ * asks as the account that is logged in.
+ */
 async function asOwner<T>(
   address: string,
-  ask: (headers: { Authorization: string }) => Promise<T>,
+  ask: (proof: {
+    headers?: { Authorization: string };
+    fetch?: typeof fetchFromAnyNode;
+  }) => Promise<T>,
 ): Promise<T> {
   const session = sessionOf(address);
-  if (session === null) throw new ApiError(401, "session_required", "");
+  if (session === null) return ask({ fetch: (await import("./private")).fetchPrivately });
   try {
-    return await ask({ Authorization: `Bearer ${session.secret}` });
+    return await ask({ headers: { Authorization: `Bearer ${session.secret}` } });
   } catch (error) {
     const isRefused = error instanceof ApiError && error.status === 401;
     if (isRefused && sessionOf(address)?.secret === session.secret) endSession(address, "refused");
@@ -60,8 +56,8 @@ async function asOwner<T>(
 
 /** Ends the session here at once, whether or not a node hears of it. */
 export async function closeSession(address: string): Promise<void> {
-  const over = asOwner(address, (headers) =>
-    doneOf(client.DELETE(`${OF_MINER}/session`, { params: { path: { address } }, headers })),
+  const over = asOwner(address, (proof) =>
+    doneOf(client.DELETE(`${OF_MINER}/session`, { params: { path: { address } }, ...proof })),
   );
   endSession(address, "ended");
   await over;
@@ -69,8 +65,8 @@ export async function closeSession(address: string): Promise<void> {
 
 /** Ends every session of the address, on whatever device; this one only once the pool has said so. */
 export async function closeAllSessions(address: string): Promise<void> {
-  await asOwner(address, (headers) =>
-    doneOf(client.DELETE(`${OF_MINER}/sessions`, { params: { path: { address } }, headers })),
+  await asOwner(address, (proof) =>
+    doneOf(client.DELETE(`${OF_MINER}/sessions`, { params: { path: { address } }, ...proof })),
   );
   endSession(address, "all_ended");
 }
@@ -81,9 +77,9 @@ export const settingsQuery = (address: string) =>
   queryOptions({
     queryKey: settingsKey(address),
     queryFn: ({ signal }) =>
-      asOwner(address, (headers) => {
+      asOwner(address, (proof) => {
         const params = { path: { address } };
-        return dataOf(client.GET(`${OF_MINER}/settings`, { params, headers, signal }));
+        return dataOf(client.GET(`${OF_MINER}/settings`, { params, ...proof, signal }));
       }),
   });
 
@@ -93,32 +89,32 @@ export function forgetSettings(queryClient: QueryClient, address: string): void 
 }
 
 export function changeSettings(address: string, body: SettingsChange) {
-  return asOwner(address, (headers) => {
+  return asOwner(address, (proof) => {
     const params = { path: { address } };
-    return dataOf(client.PATCH(`${OF_MINER}/settings`, { params, headers, body }));
+    return dataOf(client.PATCH(`${OF_MINER}/settings`, { params, ...proof, body }));
   });
 }
 
 /** Names a worker for people; an empty label takes the name away. */
 export function setLabel(address: string, worker: string, label: string) {
-  return asOwner(address, (headers) => {
+  return asOwner(address, (proof) => {
     const params = { path: { address, worker } };
     const body = { label };
-    return dataOf(client.PUT(`${OF_MINER}/workers/{worker}/label`, { params, headers, body }));
+    return dataOf(client.PUT(`${OF_MINER}/workers/{worker}/label`, { params, ...proof, body }));
   });
 }
 
 /** Makes a token, which is in this answer and nowhere else. */
 export function makeToken(address: string, body: NewToken) {
-  return asOwner(address, (headers) => {
+  return asOwner(address, (proof) => {
     const params = { path: { address } };
-    return dataOf(client.POST(`${OF_MINER}/tokens`, { params, headers, body }));
+    return dataOf(client.POST(`${OF_MINER}/tokens`, { params, ...proof, body }));
   });
 }
 
 export function revokeToken(address: string, id: string) {
-  return asOwner(address, (headers) => {
+  return asOwner(address, (proof) => {
     const params = { path: { address, id } };
-    return doneOf(client.DELETE(`${OF_MINER}/tokens/{id}`, { params, headers }));
+    return doneOf(client.DELETE(`${OF_MINER}/tokens/{id}`, { params, ...proof }));
   });
 }

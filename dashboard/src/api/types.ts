@@ -20,7 +20,9 @@ import type {
 } from "./queries";
 
 // biome-ignore lint/suspicious/noExplicitAny: only the answer's type matters here.
-type AnswerOf<Q extends { queryFn?: any }> = Awaited<ReturnType<Exclude<Q["queryFn"], undefined>>>;
+export type AnswerOf<Q extends { queryFn?: any }> = Awaited<
+  ReturnType<Exclude<Q["queryFn"], undefined>>
+>;
 
 export type Pool = AnswerOf<typeof poolQuery>;
 export type PoolSettings = NonNullable<Pool["settings"]>;

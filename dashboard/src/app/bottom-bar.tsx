@@ -5,7 +5,7 @@ import { common, navigation } from "@/lib/messages";
 import { useRecentAddresses } from "@/lib/recent";
 import { cx } from "@/ui/cx";
 import { Dialog } from "@/ui/dialog";
-import { PAGES } from "./pages";
+import { usePages } from "./pages";
 
 const ITEM =
   "flex min-h-[3.75rem] flex-col items-center justify-center gap-0.5 text-[0.74rem] text-muted";
@@ -14,6 +14,7 @@ const ACTIVE = { className: "!text-accent font-medium" };
 /** What a thumb reaches on small screens. */
 export function BottomBar() {
   const [address] = useRecentAddresses();
+  const pages = usePages();
   const [isOpen, setOpen] = useState(false);
   const path = useRouterState({ select: (state) => state.location.pathname });
   // biome-ignore lint/correctness/useExhaustiveDependencies: another page closes the list.
@@ -59,7 +60,7 @@ export function BottomBar() {
       </ul>
       <Dialog open={isOpen} onClose={() => setOpen(false)} title={navigation.label}>
         <ul className="-mx-2">
-          {PAGES.map(({ to, words, icon: Icon }) => (
+          {pages.map(({ to, words, icon: Icon }) => (
             <li key={to}>
               <Link
                 to={to}

@@ -1,12 +1,13 @@
 import { Link } from "@tanstack/react-router";
 import { common, navigation } from "@/lib/messages";
 import { Logo } from "@/ui/logo";
+import { ThemeButton } from "@/ui/theme-button";
 import { ClusterPill } from "./cluster-pill";
 import { LiveChip } from "./live-chip";
-import { PAGES } from "./pages";
-import { ThemeButton } from "./theme-button";
+import { usePages } from "./pages";
 
 export function Header() {
+  const pages = usePages();
   return (
     <header className="sticky top-0 z-40 border-b border-line bg-surface/95 backdrop-blur-sm">
       <div className="mx-auto flex h-14 max-w-[74rem] items-center gap-5 px-6 max-sm:gap-2 max-sm:px-3.5">
@@ -18,20 +19,22 @@ export function Header() {
         </Link>
         <nav aria-label={navigation.label} className="hidden flex-1 lg:block">
           <ul className="flex items-center">
-            {PAGES.filter((page) => page.inHeader).map(({ to, words }) => (
-              <li key={to}>
-                <Link
-                  to={to}
-                  className="relative flex h-14 items-center px-2.5 text-[0.9rem] text-muted hover:text-ink"
-                  activeProps={{
-                    className:
-                      "!text-ink font-medium after:absolute after:inset-x-2.5 after:bottom-0 after:h-0.5 after:bg-accent",
-                  }}
-                >
-                  {words}
-                </Link>
-              </li>
-            ))}
+            {pages
+              .filter((page) => page.inHeader)
+              .map(({ to, words }) => (
+                <li key={to}>
+                  <Link
+                    to={to}
+                    className="relative flex h-14 items-center px-2.5 text-[0.9rem] whitespace-nowrap text-muted hover:text-ink"
+                    activeProps={{
+                      className:
+                        "!text-ink font-medium after:absolute after:inset-x-2.5 after:bottom-0 after:h-0.5 after:bg-accent",
+                    }}
+                  >
+                    {words}
+                  </Link>
+                </li>
+              ))}
           </ul>
         </nav>
         <div className="flex flex-1 items-center justify-end gap-2 lg:flex-none">

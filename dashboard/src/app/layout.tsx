@@ -1,12 +1,15 @@
-import { Outlet } from "@tanstack/react-router";
+import { Outlet, useLocation } from "@tanstack/react-router";
 import { common } from "@/lib/messages";
 import { Announcer } from "./announcer";
 import { BottomBar } from "./bottom-bar";
 import { Footer } from "./footer";
 import { Header } from "./header";
 import { OutdatedBar } from "./outdated-bar";
+import { isOfPanel } from "./pages";
 
 export function Layout() {
+  const isPanel = useLocation({ select: ({ pathname }) => isOfPanel(pathname) });
+  if (isPanel) return <Outlet />;
   return (
     <div className="flex min-h-dvh flex-col max-lg:pb-[4.25rem]">
       <a

@@ -3,16 +3,18 @@ import {
   Boxes,
   Braces,
   Calculator,
+  CircleUserRound,
   HandCoins,
   Home,
   type LucideIcon,
   Pickaxe,
   Server,
 } from "lucide-react";
+import { useHasAccounts } from "@/api/service";
 import { navigation } from "@/lib/messages";
 
 /** Every page of the navigation, in its order. */
-export const PAGES = [
+const PAGES = [
   { to: "/", words: navigation.home, icon: Home, inHeader: false },
   { to: "/start", words: navigation.start, icon: Pickaxe, inHeader: true },
   { to: "/blocks", words: navigation.blocks, icon: Boxes, inHeader: true },
@@ -21,9 +23,22 @@ export const PAGES = [
   { to: "/status", words: navigation.status, icon: Server, inHeader: true },
   { to: "/api", words: navigation.api, icon: Braces, inHeader: true },
   { to: "/rules", words: navigation.rules, icon: BookOpenText, inHeader: true },
+  // Last, so that nothing moves when it appears.
+  { to: "/account", words: navigation.account, icon: CircleUserRound, inHeader: true },
 ] as const satisfies readonly {
   to: string;
   words: string;
   icon: LucideIcon;
   inHeader: boolean;
 }[];
+
+/** The pages that this pool has. */
+export function usePages() {
+  const hasAccounts = useHasAccounts();
+  return PAGES.filter(({ to }) => hasAccounts || to !== "/account");
+}
+
+/** The panel's listener has neither the public API nor its stream of changes. */
+export function isOfPanel(path: string): boolean {
+  return /^\/panel(\/|$)/.test(path);
+}

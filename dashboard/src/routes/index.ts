@@ -3,6 +3,8 @@
 
 import { createRoute, lazyRouteComponent } from "@tanstack/react-router";
 import { RANGES } from "@/lib/range";
+import { accountRoutes } from "./account";
+import { panelRoutes } from "./panel";
 import { rootRoute } from "./root";
 import { checked, oneOf } from "./search";
 
@@ -92,4 +94,6 @@ export const routeTree = rootRoute.addChildren([
   status,
   reference,
   rules,
+  accountRoutes,
+  panelRoutes,
 ]);

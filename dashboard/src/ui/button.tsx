@@ -1,16 +1,17 @@
 import type { ButtonHTMLAttributes, ComponentProps } from "react";
 import { cx } from "./cx";
 
-type Kind = "primary" | "plain" | "quiet";
+type Kind = "primary" | "plain" | "quiet" | "danger";
 
 /** The look of a button, for links that are one as well. */
 export function buttonClass(kind: Kind = "plain", extra?: string): string {
   return cx(
     "inline-flex min-h-10 items-center justify-center gap-2 rounded-lg px-3.5 text-sm font-medium",
-    "transition-colors disabled:opacity-55 disabled:cursor-not-allowed whitespace-nowrap",
+    "transition-colors disabled:opacity-55 disabled:cursor-not-allowed aria-busy:cursor-progress whitespace-nowrap",
     kind === "primary" && "bg-accent text-accent-ink hover:opacity-90",
     kind === "plain" && "border border-line-strong bg-surface hover:bg-raised",
     kind === "quiet" && "text-muted hover:bg-raised hover:text-ink",
+    kind === "danger" && "border border-bad bg-surface text-bad hover:bg-bad-soft",
     extra,
   );
 }

@@ -2,23 +2,30 @@ import { X } from "lucide-react";
 import { type ReactNode, useEffect, useRef } from "react";
 import { common } from "@/lib/messages";
 import { IconButton } from "./button";
+import { cx } from "./cx";
 
 /** The browser's own modal dialog: it keeps the focus, closes by Escape, and needs no styles of its own. */
 export function Dialog({
   open,
   onClose,
   title,
+  wide = false,
   children,
 }: {
   open: boolean;
   onClose: () => void;
   title: string;
+  wide?: boolean;
   children: ReactNode;
 }) {
   const element = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     const dialog = element.current;
-    if (open && dialog && !dialog.open) dialog.showModal();
+    if (open && dialog && !dialog.open) {
+      dialog.showModal();
+      // Whoever is asked for a password types at once, and Enter must not hit "Close".
+      dialog.querySelector<HTMLElement>("input[type=password]")?.focus();
+    }
     if (!open && dialog?.open) dialog.close();
   }, [open]);
   return (
@@ -28,7 +35,10 @@ export function Dialog({
       aria-label={title}
       onClose={onClose}
       onClick={(event) => event.target === element.current && onClose()}
-      className="m-auto w-[min(26rem,calc(100vw-2rem))] rounded-xl border border-line-strong bg-surface p-0 text-ink backdrop:bg-[#0008] max-sm:mb-0 max-sm:w-full max-sm:max-w-full max-sm:rounded-b-none"
+      className={cx(
+        wide ? "w-[min(44rem,calc(100vw-2rem))]" : "w-[min(26rem,calc(100vw-2rem))]",
+        "m-auto text-left rounded-xl border border-line-strong bg-surface p-0 text-ink backdrop:bg-[#0008] max-sm:mb-0 max-sm:w-full max-sm:max-w-full max-sm:rounded-b-none",
+      )}
     >
       {open && (
         <div className="p-5">

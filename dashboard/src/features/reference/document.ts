@@ -38,8 +38,10 @@ export type Operation = {
   /** What is sent; nothing where there is no body. */
   body: Field[];
   fields: Field[];
-  /** Whether only the owner of the address may ask, by a session. */
+  /** Whether only the owner of the address or account may ask. */
   isForOwners: boolean;
+  /** Whether only pools with accounts serve it. */
+  isOfAccounts: boolean;
 };
 
 type RawParameter = {
@@ -98,6 +100,7 @@ function operationOf(method: string, path: string, operation: RawOperation): Ope
     body: fieldsIn(operation.requestBody),
     fields: fieldsIn(answer),
     isForOwners: operation.security !== undefined,
+    isOfAccounts: path.startsWith("/api/v1/account"),
   };
 }
 

@@ -102,13 +102,15 @@ const EXAMPLES: Record<string, string> = {
   worker: "WORKER",
 };
 
-function curlOf({ method, path, body, isForOwners }: Operation): string {
+function curlOf({ method, path, body, isForOwners, isOfAccounts }: Operation): string {
   const filled = path.replace(
     /\{(\w+)\}/g,
     (_, name: string) => EXAMPLES[name] ?? name.toUpperCase(),
   );
   const verb = method === "GET" ? "" : `-X ${method} `;
-  const session = isForOwners ? "-H 'authorization: Bearer SESSION' " : "";
+  const session = isForOwners
+    ? `-H 'authorization: Bearer ${isOfAccounts ? "TOKEN" : "SESSION"}' `
+    : "";
   const data =
     body.length > 0
       ? `-H 'content-type: application/json' -d '{${body.map(({ name }) => `"${name}": …`).join(", ")}}' `

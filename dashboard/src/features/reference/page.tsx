@@ -1,5 +1,6 @@
 import { Download } from "lucide-react";
-import { useMemo, useState } from "react";
+import { useState } from "react";
+import { useHasAccounts } from "@/api/service";
 import { reference } from "@/lib/messages";
 import { buttonClass } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
@@ -9,11 +10,14 @@ import { Empty, Panel } from "@/ui/panel";
 import { type Operation, operations } from "./document";
 import { OperationView } from "./operation";
 
-const ALL = operations();
+const OPERATIONS = operations();
+const PUBLIC = OPERATIONS.filter(({ isOfAccounts }) => !isOfAccounts);
+/** Those of accounts last, so that nothing moves when they appear. */
+const ALL = [...PUBLIC, ...OPERATIONS.filter(({ isOfAccounts }) => isOfAccounts)];
 
 export default function ReferencePage() {
   const [wanted, setWanted] = useState("");
-  const shown = useMemo(() => ALL.filter((operation) => fits(operation, wanted)), [wanted]);
+  const shown = (useHasAccounts() ? ALL : PUBLIC).filter((operation) => fits(operation, wanted));
   const groups = [...new Set(shown.map((operation) => operation.group))];
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">

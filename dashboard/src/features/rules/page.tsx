@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { poolQuery } from "@/api/queries";
+import { useHasAccounts } from "@/api/service";
 import type { Pool } from "@/api/types";
 import { formatXel } from "@/lib/amount";
 import { rules, schemes } from "@/lib/messages";
@@ -27,7 +28,7 @@ export default function RulesPage() {
 }
 
 function Rules({ pool }: { pool: Pool | undefined }) {
-  const sections = sectionsOf(pool);
+  const sections = sectionsOf(pool, useHasAccounts());
   return (
     <>
       <InForce pool={pool} />
@@ -74,6 +75,7 @@ function Rules({ pool }: { pool: Pool | undefined }) {
 
 function sectionsOf(
   pool: Pool | undefined,
+  hasAccounts: boolean,
 ): { id: string; title: string; questions: Question[] }[] {
   const { questions, sections } = rules;
   const ask = (id: keyof typeof questions, answer: ReactNode): Question => ({
@@ -103,7 +105,11 @@ function sectionsOf(
         ask("bans", rules.bans),
       ],
     },
-    { id: "data", title: sections.data, questions: [ask("kept", rules.kept)] },
+    {
+      id: "data",
+      title: sections.data,
+      questions: [ask("kept", hasAccounts ? rules.keptWithAccounts : rules.kept)],
+    },
   ];
 }
 

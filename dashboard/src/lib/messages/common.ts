@@ -48,6 +48,7 @@ export const navigation = {
   status: "Status",
   api: "API",
   rules: "FAQ and rules",
+  account: "Account",
 } as const;
 
 export const connection = {

@@ -1,4 +1,5 @@
-// Every word of the dashboard. Another language is another folder beside this one.
+// Every word of the public pages. Those of accounts and the panel are imported from their own files,
+// so that nobody else loads them. Another language is another folder beside this one.
 
 export * from "./blocks";
 export * from "./calculator";
@@ -10,5 +11,6 @@ export * from "./payouts";
 export * from "./reference";
 export * from "./rules";
 export * from "./settings";
+export * from "./signing";
 export * from "./start";
 export * from "./status";

@@ -1,7 +1,8 @@
 // A change of what an owner sets: sent once, and read again when nobody knows what came of it.
 
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { isOutcomeUnknown, type MinerSettings, settingsQuery } from "@/api/ownership";
+import { isOutcomeUnknown } from "@/api/client";
+import { type MinerSettings, settingsQuery } from "@/api/ownership";
 import { settings as words } from "@/lib/messages";
 
 export type ChangeState = "idle" | "saving" | "saved" | "refused" | "unknown";
@@ -46,6 +47,8 @@ export function useChange<V, R>(
       return isWhole ? undefined : refresh(queryKey);
     },
     onError: async (error) => {
+      // An account may have been logged out, or have lost the address.
+      void refresh(["account"]);
       if (!isOutcomeUnknown(error)) return;
       await refresh(queryKey);
       onOver(null);

@@ -1,9 +1,9 @@
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { settings as words } from "@/lib/messages";
+import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 import { useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { Section } from "./section";
 
 /** Whether the address is in public lists, and what no switch takes out of the public. */
 export function HiddenSection({ address, settings }: { address: string; settings: MinerSettings }) {

@@ -1,12 +1,12 @@
 import { type FormEvent, useEffect, useRef, useState } from "react";
 import { setLabel } from "@/api/ownership";
 import { settings as words } from "@/lib/messages";
+import { textWords } from "@/lib/text-words";
 import { Button } from "@/ui/button";
 import { cx } from "@/ui/cx";
 import { TextField } from "@/ui/field";
 import { type Change, useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { textWords } from "./text-words";
 
 /** One worker and its label, which is edited in its place. */
 export function LabelRow({

@@ -4,9 +4,9 @@ import { workersQuery } from "@/api/queries";
 import { settings as words } from "@/lib/messages";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
+import { Section } from "@/ui/section";
 import { TableHead } from "@/ui/table-head";
 import { LabelRow } from "./label-row";
-import { Section } from "./section";
 
 /** The workers of a miner, each with a name for people. */
 export function LabelsSection({ address, settings }: { address: string; settings: MinerSettings }) {

@@ -1,16 +1,13 @@
 import { useMutation } from "@tanstack/react-query";
 import { ShieldCheck } from "lucide-react";
-import { askChallenge, type Challenge } from "@/api/ownership";
+import { useState } from "react";
+import { isOutcomeUnknown } from "@/api/client";
+import { askChallenge, type Challenge, proveAddress } from "@/api/ownership";
 import type { Ending } from "@/api/session";
-import { poolNow } from "@/lib/clock";
-import { settings as words } from "@/lib/messages";
-import { signCommand } from "@/lib/signing";
-import { formatMinutes } from "@/lib/time";
+import { signing, settings as words } from "@/lib/messages";
 import { Button } from "@/ui/button";
-import { CopyLine } from "@/ui/copy";
-import { useNow } from "@/ui/when";
-import { SignatureForm } from "./signature-form";
-import { Step } from "./step";
+import { CheckField } from "@/ui/field";
+import { SigningSteps } from "@/ui/signing/steps";
 
 /** How the owner of an address proves that it is theirs. */
 export function Proof({ address, ending }: { address: string; ending: Ending | null }) {
@@ -36,7 +33,7 @@ export function Proof({ address, ending }: { address: string; ending: Ending | n
         aria-busy={challenge.isPending}
         onClick={() => !challenge.isPending && challenge.mutate()}
       >
-        {challenge.isPending ? proof.asking : challenge.data ? proof.askAgain : proof.ask}
+        {challenge.isPending ? proof.asking : challenge.data ? signing.askAgain : signing.ask}
       </Button>
       {challenge.error && (
         <p role="alert" className="mt-2 max-w-prose text-sm text-bad">
@@ -51,31 +48,24 @@ export function Proof({ address, ending }: { address: string; ending: Ending | n
 }
 
 function Steps({ address, challenge }: { address: string; challenge: Challenge }) {
+  const [isAlone, setAlone] = useState(false);
+  const { text } = challenge;
+  const { mutate, isPending, error, reset } = useMutation({
+    // Nodes of an older release do not know the wish, and are not told of it without need.
+    mutationFn: (signature: string) =>
+      proveAddress(address, { text, signature, ...(isAlone && { end_others: true }) }),
+  });
   const { proof } = words;
+  const problem = error && isOutcomeUnknown(error) ? proof.lost : error?.message;
   return (
-    <div className="mt-6 flex max-w-[52rem] flex-col gap-6">
-      <Step title={proof.text_step}>
-        <CopyLine text={challenge.text} label={proof.copyText} wrap />
-        <p className="mt-1.5 text-sm text-muted">
-          {proof.text_check} <Holds ends_at_ms={challenge.expires_at_ms} />
-        </p>
-      </Step>
-      <Step title={proof.sign_step}>
-        <p className="mb-2 text-sm text-muted">{proof.sign_how}</p>
-        <CopyLine text={signCommand(challenge.text)} label={proof.copyCommand} wrap />
-        <p className="mt-1.5 text-sm text-muted">{proof.sign_shell}</p>
-      </Step>
-      <Step title={proof.paste_step}>
-        <SignatureForm address={address} text={challenge.text} />
-      </Step>
+    <div className="mt-6">
+      <SigningSteps
+        challenge={challenge}
+        action={{ run: mutate, isBusy: isPending, error: problem, reset }}
+        submit={proof.open}
+      >
+        <CheckField label={proof.endOthers} isOn={isAlone} onChange={setAlone} />
+      </SigningSteps>
     </div>
   );
-}
-
-/** How long the text is still good for. */
-function Holds({ ends_at_ms }: { ends_at_ms: number }) {
-  useNow();
-  const left_ms = ends_at_ms - poolNow();
-  if (left_ms <= 0) return <span className="text-warn">{words.proof.overdue}</span>;
-  return <>{words.proof.holds(formatMinutes(left_ms))}</>;
 }

@@ -4,11 +4,11 @@ import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { poolNow } from "@/lib/clock";
 import { settings as words } from "@/lib/messages";
 import { isInForce } from "@/lib/token";
+import { Confirm } from "@/ui/confirm";
+import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 import { useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { Confirm } from "./confirm";
-import { Section } from "./section";
 
 /** Whether miners need a token, with a warning where that would keep everybody out. */
 export function RequiredSection({

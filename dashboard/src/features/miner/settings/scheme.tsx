@@ -5,9 +5,9 @@ import { poolQuery } from "@/api/queries";
 import { schemes, settings as words } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
 import { Button } from "@/ui/button";
+import { Section } from "@/ui/section";
 import { useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { Section } from "./section";
 
 /** One of those offered; null is what the port or the password says. */
 type Scheme = MinerSettings["scheme"];

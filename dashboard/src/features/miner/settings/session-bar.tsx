@@ -1,5 +1,6 @@
 import { useMutation } from "@tanstack/react-query";
-import { closeAllSessions, closeSession, isOutcomeUnknown } from "@/api/ownership";
+import { isOutcomeUnknown } from "@/api/client";
+import { closeAllSessions, closeSession } from "@/api/ownership";
 import type { Session } from "@/api/session";
 import { settings as words } from "@/lib/messages";
 import { formatAhead, SPAN } from "@/lib/time";

@@ -1,6 +1,7 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { useEffect, useRef, useState } from "react";
+import { lazy, useEffect, useRef, useState } from "react";
 import { forgetSettings, type MadeToken, settingsQuery } from "@/api/ownership";
+import { serviceQuery } from "@/api/service";
 import { endSession, type SessionState, useSessionState } from "@/api/session";
 import { Loaded } from "@/ui/panel";
 import { HiddenSection } from "./hidden";
@@ -13,31 +14,40 @@ import { ThresholdSection } from "./threshold";
 import { TokenMade } from "./token-made";
 import { TokensSection } from "./tokens";
 
+const ByAccount = lazy(() => import("./by-account"));
+
 /** What only the owner of an address may set, after a proof that it is theirs. */
 export default function SettingsTab({ address }: { address: string }) {
   const state = useSessionState(address);
   const session = typeof state === "object" ? state : null;
   // Here, because it is shown only once, and the session may end while it is looked at.
   const [made, setMade] = useState<(MadeToken & { worker: string | null }) | null>(null);
+  const isLoggedIn = useQuery(serviceQuery).data?.is_logged_in;
   const queryClient = useQueryClient();
   useEffect(() => {
     if (session === null) {
-      forgetSettings(queryClient, address);
+      if (!isLoggedIn) forgetSettings(queryClient, address);
       return;
     }
     const left_ms = session.ends_at_ms - Date.now();
     const timer = setTimeout(() => endSession(address, "expired"), left_ms);
     return () => clearTimeout(timer);
-  }, [session, address, queryClient]);
+  }, [session, isLoggedIn, address, queryClient]);
+  const proof = <Proof address={address} ending={typeof state === "string" ? state : null} />;
+  const settings = <Settings address={address} onMade={setMade} />;
   return (
     <div ref={useFocusKept(session !== null)} tabIndex={-1} className="outline-none">
       <TokenMade made={made} onDone={() => setMade(null)} />
-      {session === null ? (
-        <Proof address={address} ending={typeof state === "string" ? state : null} />
-      ) : (
+      {session === null && !isLoggedIn && proof}
+      {session === null && isLoggedIn && (
+        <ByAccount address={address} proof={proof}>
+          {settings}
+        </ByAccount>
+      )}
+      {session !== null && (
         <>
           <SessionBar address={address} session={session} />
-          <Settings address={address} onMade={setMade} />
+          {settings}
         </>
       )}
     </div>

@@ -8,9 +8,9 @@ import { numbers, settings as words } from "@/lib/messages";
 import { formatPercent } from "@/lib/number";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
+import { Section } from "@/ui/section";
 import { useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { Section } from "./section";
 
 /** From which balance on the owner wants to be paid. */
 export function ThresholdSection({

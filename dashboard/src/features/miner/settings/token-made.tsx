@@ -4,7 +4,7 @@ import { getworkName } from "@/lib/token";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
-import { Step } from "./step";
+import { Step } from "@/ui/step";
 
 /** A token that was just made, the one time it is told. */
 export function TokenMade({

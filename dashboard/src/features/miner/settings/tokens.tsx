@@ -1,11 +1,11 @@
 import { useState } from "react";
 import { type MadeToken, type MinerSettings, type OwnToken, revokeToken } from "@/api/ownership";
 import { settings as words } from "@/lib/messages";
+import { Confirm } from "@/ui/confirm";
 import { Empty } from "@/ui/panel";
+import { Section } from "@/ui/section";
 import { useChange } from "./change";
 import { ChangeNote } from "./change-note";
-import { Confirm } from "./confirm";
-import { Section } from "./section";
 import { TokenForm } from "./token-form";
 import { nameOf, TokensTable } from "./tokens-table";
 

@@ -1,7 +1,7 @@
 import { Monitor, Moon, Sun } from "lucide-react";
 import { common } from "@/lib/messages";
 import { setTheme, THEMES, useTheme } from "@/lib/theme";
-import { IconButton } from "@/ui/button";
+import { IconButton } from "./button";
 
 const ICONS = { system: Monitor, light: Sun, dark: Moon };
 

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { settings as words } from "@/lib/messages";
-import { Button } from "@/ui/button";
-import { Dialog } from "@/ui/dialog";
+import { Button } from "./button";
+import { Dialog } from "./dialog";
 
 /** Asks before something that takes others or oneself off the pool. */
 export function Confirm({

@@ -1,5 +1,5 @@
-import { settings as words } from "@/lib/messages";
-import { textProblem } from "@/lib/token";
+import { settings as words } from "./messages";
+import { textProblem } from "./token";
 
 /** What is wrong with a text of the owner's own, in words. */
 export function textWords(text: string): string | undefined {

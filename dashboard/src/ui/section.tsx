@@ -1,5 +1,5 @@
 import { type ReactNode, useId } from "react";
-import { cx } from "@/ui/cx";
+import { cx } from "./cx";
 
 /** One thing that can be set: what it is about at the left, the control at the right. */
 export function Section({

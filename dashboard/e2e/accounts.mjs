@@ -1,0 +1,301 @@
+// Accounts from registering to deletion, under one name that leads to all nodes. Each test has an
+// account of its own; the last one kills a node.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { groupSteps } from "./groups.mjs";
+import { look } from "./look.mjs";
+import {
+  button,
+  dialog,
+  field,
+  link,
+  loggedIn,
+  logOut,
+  PASSWORD,
+  register,
+  sendCode,
+  sendPassword,
+  takeCodes,
+  visit,
+} from "./person.mjs";
+import { json, startMiner, until } from "./pool.mjs";
+import { totp } from "./totp.mjs";
+import { offerWallet, signWith } from "./wallet.mjs";
+
+const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const IDLE = "xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqt98v9u";
+const NEW_PASSWORD = "walnut ferry candle ninety";
+
+export function accountTests(world) {
+  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
+  story("a miner registers, follows an address, groups workers and chooses notices", begin);
+  story("links and tokens read the account until they are revoked", share);
+  story("a passkey alone logs in, and gives a fresh proof", passkey);
+  story("a wallet makes an address owned, and replaces the password but no second factor", own);
+  story("on a phone: a mail replaces the password; the account is exported and deleted", leave, {
+    view: "phone",
+  });
+  story("a changed password ends the session on another node", changePassword);
+  story("a session outlives its node, and the second factor opens a new one", outlive);
+}
+
+const minerAt = (world, address) => json(`${world.pool.api(2)}/api/v1/miners/${address}`);
+const hasWorked = (world, address) =>
+  until(`a share of ${address}`, async () => (await minerAt(world, address))?.shares > 0, 120_000);
+
+async function begin(page, world) {
+  await page.goto(world.balancer.url);
+  await link(page, "Account").click();
+  await button(page, "Log in").waitFor();
+  await look(page, "account_login");
+  await link(page, "Create an account").click();
+  await button(page, "Create the account").waitFor();
+  await field(page, "Account name").fill("farm");
+  await field(page, "Password").fill("short");
+  await button(page, "Create the account").click();
+  await page.getByRole("alert").getByText(/15/).waitFor();
+  await look(page, "account_register");
+  await register(page, world, " Farm ");
+  await page.getByText("No address yet").waitFor();
+  assert.equal(await page.evaluate(() => document.cookie), "", "scripts can read the session");
+
+  await field(page, "XELIS address").fill(IDLE);
+  await button(page, "Follow").click();
+  await page.getByRole("alert").waitFor();
+  await hasWorked(world, ALICE);
+  await field(page, "XELIS address").fill(` ${ALICE} `);
+  await button(page, "Follow").click();
+  await page.getByRole("cell", { name: "Followed" }).waitFor();
+  await look(page, "account_addresses");
+  await groupSteps({ page, world, address: ALICE, look });
+}
+
+async function share(page, world) {
+  await hasWorked(world, ALICE);
+  await register(page, world, "sharing", ALICE);
+  await link(page, "Tokens and links").click();
+  const token = await makeKey(page, "What the token is for", "monitoring");
+  const url = await makeKey(page, "Whom the link is for", "<b>caretaker</b>");
+  await look(page, "account_access");
+  const statusOf = async (method, path) => {
+    const headers = { authorization: `Bearer ${token}` };
+    return (await fetch(`${world.pool.api(3)}/api/v1/account${path}`, { method, headers })).status;
+  };
+  assert.equal(await statusOf("GET", "/addresses"), 200);
+  assert.equal(await statusOf("DELETE", `/addresses/${ALICE}`), 403);
+  await confirm(page, "Revoke", "monitoring");
+  assert.equal(await statusOf("GET", "/addresses"), 401);
+  await visit(world, async (guest) => {
+    await guest.goto(url);
+    await guest.getByRole("cell", { name: "Followed" }).waitFor();
+    assert.equal(await guest.locator("main").getByRole("button").count(), 0);
+    await look(guest, "account_shared");
+    await link(guest, "Groups").click();
+    await guest.getByText("garage").first().waitFor();
+    await confirm(page, "Revoke", "<b>caretaker</b>");
+    await guest.reload();
+    await guest.getByText("This link does not work").waitFor();
+  });
+}
+
+async function makeKey(page, label, name) {
+  await field(page, label).fill(name);
+  await page.keyboard.press("Enter");
+  const secret = await dialog(page).locator("code").first().textContent();
+  await button(page, "I have copied it").click();
+  await button(page, `Revoke ${name}`).waitFor();
+  return secret;
+}
+
+/** Takes something out of a list. */
+async function confirm(page, act, name) {
+  await button(page, `${act} ${name}`).click();
+  await button(dialog(page), act).click();
+  await field(page, `${act} ${name}`).waitFor({ state: "detached" });
+}
+
+async function passkey(page, world) {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send("WebAuthn.enable");
+  await devtools.send("WebAuthn.addVirtualAuthenticator", {
+    options: {
+      protocol: "ctap2",
+      transport: "internal",
+      hasResidentKey: true,
+      hasUserVerification: true,
+      isUserVerified: true,
+    },
+  });
+  await register(page, world, "passkey");
+  await link(page, "Security").click();
+  await field(page, "Name of the device").fill("Laptop");
+  await button(page, "Add a passkey").click();
+  await takeCodes(page);
+  await button(page, "Remove Laptop").waitFor();
+  await look(page, "account_security");
+  await button(page, "Add a passkey").click();
+  await page.getByText("This device has a passkey for your account already.").waitFor();
+  await logOut(page);
+  await button(page, "Use a passkey").click();
+
+  // A proof holds for five minutes, so this refusal is the test's; all that follows is the node's.
+  const refusal = { status: 403, json: { code: "step_up_required" } };
+  await page.route("**/account/passkeys/*", (route) => route.fulfill(refusal), { times: 1 });
+  await button(page, "Remove Laptop").click();
+  await button(dialog(page), "Remove").click();
+  await field(page, "Password").fill(PASSWORD);
+  await button(page, "Confirm").click();
+  await field(page, "Code").waitFor();
+  await look(page, "account_step_up");
+  await button(page, "Use a passkey").click();
+  await page.getByText("You get them with your first second factor.").waitFor();
+}
+
+async function own(page, world) {
+  const wallet = world.pool.wallet();
+  const { address } = wallet;
+  await hasWorked(world, address).finally(startMiner(world.pool.stratum(2), address, "owned"));
+  await offerWallet(page, signWith(wallet));
+  await register(page, world, "owning", address);
+  await page.getByRole("button", { name: "Prove ownership" }).click();
+  await button(page, "Get a text to sign").click();
+  await button(page, "Sign in the wallet").waitFor();
+  await look(page, "account_proof");
+  await button(page, "Sign in the wallet").click();
+  await page.getByRole("link", { name: "Settings" }).click();
+  await field(page, "Pay me from, in XEL").fill("6000");
+  await page.keyboard.press("Enter");
+  await until(
+    "the threshold on another node",
+    async () =>
+      (await minerAt(world, address))?.preferences.own_threshold_atomic === "600000000000",
+  );
+  await link(page, "Go to the account").click();
+  const { codes } = await setUpApp(page);
+  await logOut(page);
+
+  await link(page, "Forgot your password?").click();
+  await field(page, "An address that the account owns").fill(address);
+  await field(page, "Account name").fill("Owning");
+  await look(page, "account_forgot");
+  await button(page, "Get a text to sign").click();
+  await button(page, "Sign in the wallet").click();
+  await field(page, "New password").fill(NEW_PASSWORD);
+  await button(page, "Set the password").click();
+  await sendCode(page, codes[0]);
+  await link(page, "Go to the log-in").click();
+  await sendPassword(page, "owning", NEW_PASSWORD);
+  await sendCode(page, codes[0]);
+  await page.getByRole("alert").waitFor();
+  await sendCode(page, ` ${codes[1].toLowerCase()} `);
+  await link(page, "Security").click();
+  await page.getByText("8 codes left").waitFor();
+}
+
+async function setUpApp(page, lookAt = () => {}) {
+  await link(page, "Security").click();
+  await button(page, "Set up an app").click();
+  const secret = await dialog(page).locator("code").textContent();
+  await lookAt(page, "account_totp");
+  await field(page, "Code that the app shows").fill(totp(secret).replace(/^.../, "$& "));
+  await button(page, "Turn on").click();
+  await button(page, "I have saved them").waitFor();
+  await lookAt(page, "account_codes");
+  return { secret, codes: await takeCodes(page) };
+}
+
+async function leave(page, world) {
+  const to = "leaving@example.org";
+  await register(page, world, "leaving");
+  const { id } = await change(page, "POST", "/contacts", { way: "mail", to });
+  const code = await world.mailbox.find(to, /\b[0-9A-Z]{4}-[0-9A-Z]{4}\b/);
+  await change(page, "PUT", `/contacts/${id}/confirmation`, { code });
+  await logOut(page);
+  await link(page, "Forgot your password?").click();
+  await page.getByText("By e-mail").click();
+  await field(page, "Account name").fill("leaving");
+  await button(page, "Send me a link").click();
+  await page.getByText("a link is on its way").waitFor();
+  await page.goto(await world.mailbox.find(to, /http\S+\/account\/reset#\S+/));
+  await field(page, "New password").fill(NEW_PASSWORD);
+  await look(page, "account_reset");
+  await button(page, "Set the password").click();
+  await link(page, "Go to the log-in").click();
+  await sendPassword(page, "leaving", NEW_PASSWORD);
+
+  await link(page, "Your data").click();
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    button(page, "Download my data").click(),
+  ]);
+  const exported = JSON.stringify(JSON.parse(readFileSync(await file.path(), "utf8")));
+  assert.ok(exported.includes('"leaving"') && !exported.includes(to), exported);
+  await look(page, "account_data");
+  await field(page, "Type “leaving” to confirm").fill("leaving");
+  await button(page, "Delete for good").click();
+  await page.getByText("Your account is deleted.").waitFor();
+  await sendPassword(page, "leaving", NEW_PASSWORD);
+  await page.getByRole("alert").waitFor();
+}
+
+/** Changes the account with the page's session, where the form for it is not what is tested. */
+function change(page, method, path, body) {
+  const options = {
+    method,
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(body),
+  };
+  return page.evaluate(
+    async ([url, init]) => {
+      const response = await fetch(url, init);
+      if (!response.ok) throw new Error(await response.text());
+      return response.status === 204 ? null : response.json();
+    },
+    [`/api/v1/account${path}`, options],
+  );
+}
+
+async function changePassword(page, world) {
+  await register(page, world, "changing");
+  await visit(world, async (other) => {
+    await other.goto(`${world.pool.api(3)}/account/security`);
+    await sendPassword(other, "changing");
+    await button(other, "End all other sessions").waitFor();
+    await field(other, "New password").fill(NEW_PASSWORD);
+    await button(other, "Change the password").click();
+    await other.getByText("Changed.").waitFor();
+    await button(other, "End all other sessions").waitFor({ state: "detached" });
+  });
+  await page.reload();
+  await sendPassword(page, "changing", NEW_PASSWORD);
+  await loggedIn(page);
+}
+
+async function outlive(page, world) {
+  const servingNode = () =>
+    page.evaluate(async () => (await (await fetch("/api/v1/pool")).json()).node.id);
+  await register(page, world, "outliving");
+  const { secret } = await setUpApp(page, look);
+  assert.equal(await servingNode(), 1);
+  await world.pool.kill(1);
+  await until("another node", async () => (await servingNode().catch(() => 1)) !== 1);
+  // The dead node may have led: only a majority with a leader accepts shares.
+  const before = await until("the miner", () => minerAt(world, ALICE));
+  await until(
+    "a share",
+    async () => (await minerAt(world, ALICE))?.shares > before.shares,
+    120_000,
+  );
+
+  await link(page, "Addresses").click();
+  await field(page, "XELIS address").fill(ALICE);
+  await button(page, "Follow").click();
+  await page.getByRole("cell", { name: "Followed" }).waitFor();
+  await page.reload();
+  await logOut(page);
+  await sendPassword(page, "outliving");
+  await sendCode(page, totp(secret, 1));
+  await page.getByRole("cell", { name: "Followed" }).waitFor();
+  console.log(`  logged in again on node ${await servingNode()}`);
+}

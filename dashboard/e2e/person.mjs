@@ -1,0 +1,67 @@
+// Somebody with a browser, and what they do on the pages of accounts.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { openPage, shots } from "./browser.mjs";
+
+export const PASSWORD = "kettle marble orbit seventeen";
+const STEP_DEADLINE_MS = 60_000;
+
+export const button = (within, name) => within.getByRole("button", { name, exact: true });
+export const field = (within, label) => within.getByLabel(label, { exact: true });
+export const link = (within, name) => within.getByRole("link", { name, exact: true });
+export const dialog = (page) => page.locator("dialog[open]");
+export const loggedIn = (page) => button(page, "Log out").waitFor();
+
+/** Runs `steps` in a browser of its own, which may complain of refused requests and nothing else. */
+export async function visit(world, steps, options) {
+  const { page, complaints, close } = await openPage(world.browser, options);
+  page.setDefaultTimeout(STEP_DEADLINE_MS);
+  try {
+    await steps(page, world);
+    assert.deepEqual(
+      complaints.filter((text) => !text.startsWith("Failed to load resource")),
+      [],
+    );
+  } catch (error) {
+    await page.screenshot({ path: join(shots, `failed-${steps.name}.png`), fullPage: true });
+    console.log(`  ${page.url()} says:`, await page.getByRole("alert").allTextContents());
+    throw error;
+  } finally {
+    await close();
+  }
+}
+
+export async function register(page, world, name, address = "") {
+  await page.goto(`${world.balancer.url}/account/register`);
+  await field(page, "Account name").fill(name);
+  await field(page, "Password").fill(PASSWORD);
+  await field(page, "Address to follow (optional)").fill(address);
+  await button(page, "Create the account").click();
+  await loggedIn(page);
+}
+
+export async function sendPassword(page, name, password = PASSWORD) {
+  await button(page, "Log in").waitFor();
+  await field(page, "Account name").fill(name);
+  await field(page, "Password").fill(password);
+  await button(page, "Log in").click();
+}
+
+export async function sendCode(page, code) {
+  await field(page, "Code").fill(code);
+  await field(page, "Code").press("Enter");
+}
+
+export async function logOut(page) {
+  await button(page, "Log out").click();
+  await page.getByText("You are logged out.").waitFor();
+}
+
+/** Reads the recovery codes that a first second factor brings. */
+export async function takeCodes(page) {
+  await button(page, "I have saved them").waitFor();
+  const codes = await dialog(page).getByRole("listitem").allTextContents();
+  await button(page, "I have saved them").click();
+  assert.equal(new Set(codes).size, 10);
+  return codes;
+}

@@ -1,0 +1,55 @@
+// A wallet for the browser: XSWD as xelis_wallet 1.23 speaks it (src/api/xswd), with the signatures
+// of the simulated network's wallet. Its fixed port is never opened: the page's socket is routed.
+import assert from "node:assert/strict";
+
+/** Has the wallet of the simulated network sign a text, as its owner would by hand. */
+export function signWith({ url, user, password }) {
+  const authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
+  return async (text) => {
+    const response = await fetch(url, {
+      method: "POST",
+      headers: { authorization, "content-type": "application/json" },
+      body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "sign_data", params: text }),
+      signal: AbortSignal.timeout(10_000),
+    });
+    const { result, error } = await response.json();
+    assert.match(String(result), /^[0-9a-f]{128}$/, JSON.stringify(error));
+    return result;
+  };
+}
+
+/** Answers the page's XSWD from its next load on; what it gives is the wallet's user. */
+export async function offerWallet(page, sign) {
+  const user = { agrees: true };
+  await page.routeWebSocket("ws://127.0.0.1:44325/xswd", (socket) => {
+    let application = null;
+    const answer = (id, rest) => socket.send(JSON.stringify({ jsonrpc: "2.0", id, ...rest }));
+    const refuse = (id, kind) => answer(id, { error: { code: -32004, kind, message: kind } });
+    socket.onMessage(async (text) => {
+      const message = JSON.parse(text);
+      if (application === null) {
+        if (!isApplication(message)) return refuse(null, "INVALID_APPLICATION_DATA");
+        application = message;
+        return answer(message.id, {
+          result: { message: "Application has been registered", success: true },
+        });
+      }
+      const { jsonrpc, id, method, params } = message;
+      if (jsonrpc !== "2.0" || method !== "wallet.sign_data") return refuse(id, "METHOD_NOT_FOUND");
+      if (!application.permissions.includes("sign_data")) return refuse(id, "PERMISSION_UNKNOWN");
+      if (!user.agrees) return refuse(id, "PERMISSION_DENIED");
+      answer(id, { result: await sign(params) });
+    });
+  });
+  return user;
+}
+
+function isApplication({ id, name, description, url, permissions }) {
+  return (
+    /^[0-9a-f]{64}$/.test(id) &&
+    Buffer.byteLength(name) <= 32 &&
+    Buffer.byteLength(description) <= 255 &&
+    /^https?:\/\//.test(url) &&
+    Array.isArray(permissions)
+  );
+}

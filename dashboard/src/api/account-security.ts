@@ -1,0 +1,68 @@
+// What opens an account: password, second factors, sessions, tokens and read-only links.
+
+import { queryOptions } from "@tanstack/react-query";
+import { makePasskey } from "@/lib/passkey";
+import { dataOf, doneOf } from "./client";
+import { privateClient as client } from "./private";
+import type { AnswerOf } from "./types";
+
+const ACCOUNT = "/api/v1/account";
+
+export type Security = AnswerOf<typeof securityQuery>;
+export type Key = Security["tokens"][number];
+export type KeyKind = "tokens" | "links";
+export type NewKey = { label: string; expires_at_ms?: number; is_read_only?: boolean };
+
+const byId = (id: string) => ({ params: { path: { id } } });
+
+export const securityQuery = queryOptions({
+  queryKey: ["account", "security"],
+  queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/security`, { signal })),
+});
+
+export function changePassword(password: string) {
+  return doneOf(client.PUT(`${ACCOUNT}/password`, { body: { password } }));
+}
+
+/** A secret for an authenticator app; nothing is stored before a code of it comes back. */
+export function offerTotp() {
+  return dataOf(client.POST(`${ACCOUNT}/totp`));
+}
+
+export function setTotp(body: { secret: string; code: string }) {
+  return dataOf(client.PUT(`${ACCOUNT}/totp`, { body }));
+}
+
+export function removeTotp() {
+  return doneOf(client.DELETE(`${ACCOUNT}/totp`));
+}
+
+export function replaceRecoveryCodes() {
+  return dataOf(client.POST(`${ACCOUNT}/recovery-codes`));
+}
+
+export async function addPasskey(label: string) {
+  const made = await makePasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-options`)));
+  return dataOf(client.POST(`${ACCOUNT}/passkeys`, { body: { label, ...made } }));
+}
+
+export function removePasskey(id: string) {
+  return doneOf(client.DELETE(`${ACCOUNT}/passkeys/{id}`, byId(id)));
+}
+
+export function endSession(id: string) {
+  return doneOf(client.DELETE(`${ACCOUNT}/sessions/{id}`, byId(id)));
+}
+
+export function endOtherSessions() {
+  return doneOf(client.DELETE(`${ACCOUNT}/sessions`));
+}
+
+/** Makes a token or a link, whose secret is in this answer and nowhere else. */
+export function makeKey(kind: KeyKind, body: NewKey) {
+  return dataOf(client.POST(`${ACCOUNT}/${kind}`, { body }));
+}
+
+export function revokeKey(kind: KeyKind, id: string) {
+  return doneOf(client.DELETE(`${ACCOUNT}/${kind}/{id}`, byId(id)));
+}

@@ -1,0 +1,91 @@
+// An account and its addresses: how it begins, is got back, and ends.
+
+import { type QueryClient, queryOptions } from "@tanstack/react-query";
+import { dataOf, doneOf } from "./client";
+import { type SecondFactor, verdictOf } from "./door";
+import { privateClient as client, isLoggedOut } from "./private";
+import { serviceQuery } from "./service";
+import type { AnswerOf } from "./types";
+
+const ACCOUNT = "/api/v1/account";
+const ADDRESS = `${ACCOUNT}/addresses/{address}`;
+
+export type Account = NonNullable<AnswerOf<typeof accountQuery>>;
+export type FollowedAddress = AnswerOf<typeof addressesQuery>["items"][number];
+type Signed = { text: string; signature: string };
+/** What stands in for a forgotten password: the link of a mail, or a wallet's signature. */
+export type ResetProof = { token: string } | { wallet: Signed & { name: string; address: string } };
+
+/** Who is logged in; null for nobody, which is an answer and so stays while it is asked again. */
+export const accountQuery = queryOptions({
+  queryKey: ["account", "self"],
+  queryFn: ({ signal }) =>
+    dataOf(client.GET(ACCOUNT, { signal })).catch((error: unknown) => {
+      if (isLoggedOut(error)) return null;
+      throw error;
+    }),
+});
+
+export const addressesQuery = queryOptions({
+  queryKey: ["account", "addresses"],
+  queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/addresses`, { signal })),
+});
+
+/** A session has begun: nothing that was read before is of it. */
+export async function noteLoggedIn(queryClient: QueryClient): Promise<void> {
+  noteSession(queryClient, true);
+  await queryClient.resetQueries({ queryKey: ["account"] });
+}
+
+/** The session is over: what it was told is forgotten, for whoever sits at the machine next. */
+export function noteLoggedOut(queryClient: QueryClient): void {
+  noteSession(queryClient, false);
+  queryClient.setQueryData(accountQuery.queryKey, null);
+  queryClient.removeQueries({
+    predicate: ({ queryKey: [subject, part] }) =>
+      subject === "ownership" || (subject === "account" && part !== "self"),
+  });
+}
+
+function noteSession(queryClient: QueryClient, is_logged_in: boolean): void {
+  queryClient.setQueryData(serviceQuery.queryKey, (old) => old && { ...old, is_logged_in });
+}
+
+export function register(body: { name: string; password: string; address?: string }) {
+  const time_zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return dataOf(client.POST(ACCOUNT, { body: { ...body, time_zone } }));
+}
+
+export function followAddress(address: string) {
+  return doneOf(client.PUT(ADDRESS, { params: { path: { address } } }));
+}
+
+export function removeAddress(address: string) {
+  return doneOf(client.DELETE(ADDRESS, { params: { path: { address } } }));
+}
+
+/** A text to be signed, which names the account and what the signature is for. */
+export function askText(body: { purpose: "own" | "reset"; name: string; address: string }) {
+  return dataOf(client.POST(`${ACCOUNT}/challenge`, { body }));
+}
+
+export function ownAddress(address: string, body: Signed) {
+  return doneOf(client.PUT(`${ADDRESS}/ownership`, { params: { path: { address } }, body }));
+}
+
+export function askResetMail(name: string) {
+  return doneOf(client.POST(`${ACCOUNT}/reset-mail`, { body: { name } }));
+}
+
+export function resetPassword(body: ResetProof & SecondFactor & { password: string }) {
+  return verdictOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
+}
+
+/** As text, so that no number is rounded on the way. */
+export function exportAccount() {
+  return dataOf(client.GET(`${ACCOUNT}/export`, { parseAs: "text" }));
+}
+
+export function deleteAccount() {
+  return doneOf(client.DELETE(ACCOUNT));
+}

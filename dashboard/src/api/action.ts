@@ -1,0 +1,47 @@
+// What a button of somebody who is logged in does: sent once, and then what it touches is read
+// again, also when nobody knows what came of it.
+
+import { type QueryKey, useMutation, useQueryClient } from "@tanstack/react-query";
+import { login as words } from "@/lib/messages/login";
+import { ApiError, isOutcomeUnknown } from "./client";
+
+export type Action<V> = {
+  run: (value: V) => void;
+  isBusy: boolean;
+  isDone: boolean;
+  /** Why it failed, for people. */
+  error: string | undefined;
+  reset: () => void;
+};
+
+/** What the browser refuses before anything is sent, such as a passkey, has a known outcome. */
+const isUnknown = (error: Error) => error instanceof ApiError && isOutcomeUnknown(error);
+
+export function useAction<V = void, R = unknown>(
+  send: (value: V) => Promise<R>,
+  { onDone, refresh = ["account"] }: { onDone?: (answer: R) => void; refresh?: QueryKey } = {},
+): Action<V> {
+  const queryClient = useQueryClient();
+  const readAgain = () => queryClient.invalidateQueries({ queryKey: refresh });
+  const { mutate, isPending, isSuccess, error, reset } = useMutation({
+    mutationFn: (value: V) => send(value),
+    // Passwords and new secrets are not kept beyond their form.
+    gcTime: 0,
+    onSuccess: (answer) => {
+      onDone?.(answer);
+      return readAgain();
+    },
+    onError: (failure) => {
+      if (isUnknown(failure)) void readAgain();
+    },
+  });
+  return {
+    run: (value) => {
+      if (!isPending) mutate(value);
+    },
+    isBusy: isPending,
+    isDone: isSuccess,
+    error: error && isUnknown(error) ? words.outcomeUnknown : error?.message,
+    reset,
+  };
+}

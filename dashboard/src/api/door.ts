@@ -1,0 +1,35 @@
+// Ways in and out, which the public listener and the panel's have alike.
+
+import { type PasskeyProof, provePasskey } from "@/lib/passkey";
+import { ApiError, dataOf, doneOf } from "./client";
+import { privateClient as client, isLoggedOut } from "./private";
+
+const ACCOUNT = "/api/v1/account";
+
+export type SecondFactor = { code?: string; passkey?: PasskeyProof };
+export type Factors = SecondFactor & { password?: string };
+/** What came of a proof that was not wrong. */
+export type Verdict = "proved" | "second_factor_required";
+
+export const door = {
+  logIn: (body: Factors & { name?: string }) =>
+    verdictOf(doneOf(client.POST(`${ACCOUNT}/session`, { body }))),
+  stepUp: (body: Factors) => verdictOf(doneOf(client.POST(`${ACCOUNT}/step-up`, { body }))),
+  passkey: async () => provePasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-challenge`))),
+  logOut: () =>
+    doneOf(client.DELETE(`${ACCOUNT}/session`)).catch((error: unknown) => {
+      if (!isLoggedOut(error)) throw error;
+    }),
+};
+
+export type Door = typeof door;
+
+export async function verdictOf(proof: Promise<void>): Promise<Verdict> {
+  try {
+    await proof;
+    return "proved";
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "second_factor_required") return error.code;
+    throw error;
+  }
+}

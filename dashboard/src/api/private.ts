@@ -1,0 +1,123 @@
+// Requests of somebody who is logged in. They go to the page's own origin alone, because the cookie
+// is of that name: when a node dies, the name leads to another one. A change is sent once, and a
+// second time only after it was refused for want of a fresh proof.
+
+import type { QueryClient } from "@tanstack/react-query";
+import createClient from "openapi-fetch";
+import { useEffect, useEffectEvent } from "react";
+import { login as words } from "@/lib/messages/login";
+import { ApiError, problemOf } from "./client";
+import type { paths } from "./schema";
+import { createStore, useStore } from "./store";
+
+/** Longer than a node takes for a change at most. */
+const ANSWER_TIMEOUT_MS = 35_000;
+const STEP_UP_REQUIRED = "step_up_required";
+const LOGIN_REQUIRED = "login_required";
+const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
+
+/** Requests that wait until their sender has proved once more who they are. */
+export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
+
+const stepUp = createStore<StepUpRequest | null>(null);
+const lostSessions = createStore(0);
+/** The secret of the read-only link that is being looked through. */
+export const readOnlyLink = createStore<string | null>(null);
+
+export const privateClient = createClient<paths>({
+  baseUrl: location.origin,
+  fetch: fetchPrivately,
+});
+
+/** Asks at a path that the OpenAPI document does not have. */
+export async function ask<T>(
+  method: string,
+  path: string,
+  body?: unknown,
+  signal?: AbortSignal,
+): Promise<T> {
+  const response = await fetchPrivately(
+    new Request(new URL(path, location.origin), {
+      method,
+      signal: signal ?? null,
+      ...(body !== undefined && {
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      }),
+    }),
+  );
+  if (!response.ok) throw await problemIn(response);
+  const text = await response.text();
+  return text === "" ? (undefined as T) : JSON.parse(text);
+}
+
+export function isLoggedOut(error: unknown): boolean {
+  return error instanceof ApiError && error.code === LOGIN_REQUIRED;
+}
+
+export function useIsReadOnly(): boolean {
+  return useStore(readOnlyLink) !== null;
+}
+
+/** What waits for a fresh proof. Leaving the page that asks for it is a no. */
+export function useStepUp(): StepUpRequest | null {
+  useEffect(() => () => stepUp.get()?.settle(false), []);
+  return useStore(stepUp);
+}
+
+/** Hears when any request finds that the session is over. */
+export function useSessionLost(onLost: () => void): void {
+  const hear = useEffectEvent(onLost);
+  useEffect(() => lostSessions.subscribe(() => hear()), []);
+}
+
+/** Forgets what somebody was told, for whoever sits at the machine next. */
+export function forgetPrivate(queryClient: QueryClient): void {
+  queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
+}
+
+export async function fetchPrivately(request: Request): Promise<Response> {
+  const first = await send(request);
+  if (first.code !== STEP_UP_REQUIRED) return first.response;
+  if (!(await proveAgain())) throw new ApiError(403, STEP_UP_REQUIRED, words.stepUp.declined);
+  return (await send(request)).response;
+}
+
+async function send(request: Request): Promise<{ response: Response; code: string | null }> {
+  const link = readOnlyLink.get();
+  const headers = new Headers(request.headers);
+  if (link !== null) headers.set("authorization", `Bearer ${link}`);
+  const response = await fetch(request.url, {
+    method: request.method,
+    headers,
+    credentials: link === null ? "same-origin" : "omit",
+    body: request.method === "GET" ? null : (await request.clone().text()) || null,
+    signal: AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]),
+  }).catch((error: unknown) => {
+    throw request.signal.aborted ? error : new ApiError(0, "no_answer", words.noAnswer);
+  });
+  const code = response.ok ? null : (await problemIn(response.clone())).code;
+  if (code === LOGIN_REQUIRED) lostSessions.set(lostSessions.get() + 1);
+  return { response, code };
+}
+
+/** A proxy's error is no JSON. */
+async function problemIn(response: Response): Promise<ApiError> {
+  return problemOf(response.status, await response.json().catch(() => undefined));
+}
+
+/** One question serves all requests that wait. */
+function proveAgain(): Promise<boolean> {
+  const waiting = stepUp.get();
+  if (waiting !== null) return waiting.answer;
+  let resolve: (isProved: boolean) => void;
+  const answer = new Promise<boolean>((given) => {
+    resolve = given;
+  });
+  const settle = (isProved: boolean) => {
+    if (stepUp.get()?.answer === answer) stepUp.set(null);
+    resolve(isProved);
+  };
+  stepUp.set({ answer, settle });
+  return answer;
+}

@@ -1,0 +1,15 @@
+// Whether this pool has accounts: all that public pages know of them.
+
+import { queryOptions, useQuery } from "@tanstack/react-query";
+import { client, dataOf, fetchFromOrigin } from "./client";
+
+export const serviceQuery = queryOptions({
+  queryKey: ["service"],
+  queryFn: ({ signal }) =>
+    dataOf(client.GET("/api/v1/account/service", { signal, fetch: fetchFromOrigin })),
+  staleTime: 60_000,
+});
+
+export function useHasAccounts(): boolean {
+  return useQuery(serviceQuery).data?.state === "on";
+}

@@ -1,0 +1,71 @@
+import { useState } from "react";
+import { type KeyKind, makeKey, type NewKey } from "@/api/account-security";
+import { useAction } from "@/api/action";
+import { poolNow } from "@/lib/clock";
+import { settings } from "@/lib/messages";
+import { access as words } from "@/lib/messages/account";
+import { textWords } from "@/lib/text-words";
+import { SPAN } from "@/lib/time";
+import { trimmed } from "@/lib/typed";
+import { CheckField, SelectField, TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+
+const { lasts, spans } = settings.tokens;
+const DAYS = [
+  [0, spans.never],
+  [30, spans.month],
+  [90, spans.quarter],
+  [365, spans.year],
+] as const;
+
+/** Makes a token, which only reads unless more is wanted, or a link. */
+export function KeyForm({ kind, onMade }: { kind: KeyKind; onMade: (secret: string) => void }) {
+  const [typed, setTyped] = useState("");
+  const [days, setDays] = useState(0);
+  const [mayChange, setMayChange] = useState(false);
+  const action = useAction((key: NewKey) => makeKey(kind, key), {
+    onDone: ({ secret }) => {
+      setTyped("");
+      setMayChange(false);
+      onMade(secret);
+    },
+  });
+  const label = trimmed(typed);
+  const problem = textWords(label);
+  const submit = () => {
+    if (problem) return;
+    action.run({
+      label,
+      ...(days > 0 && { expires_at_ms: Math.round(poolNow()) + days * SPAN.DAY }),
+      ...(kind === "tokens" && { is_read_only: !mayChange }),
+    });
+  };
+  return (
+    <Form action={action} kind="plain" submit={words[kind].make} onSubmit={submit}>
+      <div className="grid gap-3.5 sm:grid-cols-2">
+        <TextField
+          label={words[kind].label}
+          error={problem}
+          autoComplete="off"
+          required
+          value={typed}
+          onChange={(event) => setTyped(event.target.value)}
+        />
+        <SelectField
+          label={lasts}
+          value={days}
+          onChange={(event) => setDays(Number(event.target.value))}
+        >
+          {DAYS.map(([count, name]) => (
+            <option key={count} value={count}>
+              {name}
+            </option>
+          ))}
+        </SelectField>
+      </div>
+      {kind === "tokens" && (
+        <CheckField label={words.mayChange} isOn={mayChange} onChange={setMayChange} />
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,102 @@
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { type Key, type KeyKind, revokeKey, securityQuery } from "@/api/account-security";
+import { settings } from "@/lib/messages";
+import { access as words } from "@/lib/messages/account";
+import { isInForce } from "@/lib/token";
+import { Tag } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { CopyLine } from "@/ui/copy";
+import { Dialog } from "@/ui/dialog";
+import { Loaded, RowsSkeleton } from "@/ui/panel";
+import { Section } from "@/ui/section";
+import { Step } from "@/ui/step";
+import { useNow, When } from "@/ui/when";
+import { ConfirmedButton } from "../confirmed-button";
+import { Item, Items, Sections } from "../lists";
+import { KeyForm } from "./key-form";
+
+/** What opens the account to programs and to other people. */
+export default function AccessPage() {
+  const query = useQuery(securityQuery);
+  return (
+    <Sections>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={8} />}>
+        {({ tokens, links }) => (
+          <>
+            <KeysSection kind="tokens" keys={tokens} />
+            <KeysSection kind="links" keys={links} />
+          </>
+        )}
+      </Loaded>
+    </Sections>
+  );
+}
+
+function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
+  const [secret, setSecret] = useState<string | null>(null);
+  const forget = () => setSecret(null);
+  return (
+    <Section title={words[kind].title} text={words[kind].text}>
+      <Items>
+        {keys.map((item) => (
+          <KeyItem key={item.id} kind={kind} item={item} />
+        ))}
+      </Items>
+      <KeyForm kind={kind} onMade={setSecret} />
+      <Dialog open={secret !== null} onClose={forget} title={words[kind].made} wide>
+        <div className="flex flex-col gap-4">
+          <p>{settings.made.once}</p>
+          <CopyLine
+            text={kind === "links" ? `${location.origin}/account/shared#${secret}` : `${secret}`}
+            label={words[kind].copy}
+            wrap
+          />
+          {kind === "tokens" && (
+            <Step title={words.example}>
+              <CopyLine
+                text={`curl -H 'authorization: Bearer ${secret}' ${location.origin}/api/v1/account/addresses`}
+                label={words.copyExample}
+                wrap
+              />
+            </Step>
+          )}
+          <Button kind="primary" className="self-end" onClick={forget}>
+            {settings.made.done}
+          </Button>
+        </div>
+      </Dialog>
+    </Section>
+  );
+}
+
+function KeyItem({ kind, item }: { kind: KeyKind; item: Key }) {
+  const ends = isInForce(item, useNow()) ? words.expires : words.expired;
+  const name = item.label || settings.tokens.unnamed;
+  return (
+    <Item
+      name={name}
+      tag={kind === "tokens" && <Tag>{item.is_read_only ? words.readOnly : words.mayChange}</Tag>}
+      note={
+        <>
+          {words.made} <When at_ms={item.created_at_ms} />,{" "}
+          {item.expires_at_ms === null ? (
+            words.never
+          ) : (
+            <>
+              {ends} <When at_ms={item.expires_at_ms} />
+            </>
+          )}
+        </>
+      }
+    >
+      <ConfirmedButton
+        act={words.revoke}
+        of={name}
+        title={words.revokeTitle(name)}
+        text={words.revokeText}
+        send={() => revokeKey(kind, item.id)}
+      />
+    </Item>
+  );
+}

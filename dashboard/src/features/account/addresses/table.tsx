@@ -1,0 +1,115 @@
+import { Link } from "@tanstack/react-router";
+import { useState } from "react";
+import { type FollowedAddress, removeAddress } from "@/api/account";
+import { shortAddress } from "@/lib/address";
+import { formatXel } from "@/lib/amount";
+import { units } from "@/lib/messages";
+import { followed as words } from "@/lib/messages/account";
+import { formatCount, formatHashrate } from "@/lib/number";
+import { State } from "@/ui/badge";
+import { Button, buttonClass } from "@/ui/button";
+import { Dialog } from "@/ui/dialog";
+import { AddressLink } from "@/ui/pool/address";
+import { TableHead } from "@/ui/table-head";
+import { When } from "@/ui/when";
+import { ConfirmedButton } from "../confirmed-button";
+import { OwnershipProof } from "./proof";
+
+const { columns } = words;
+const COLUMNS = [
+  { name: columns.address },
+  { name: columns.standing },
+  { name: columns.hashrate, isNumber: true },
+  { name: columns.workers, isNumber: true },
+  { name: columns.balance, isNumber: true },
+  { name: columns.lastShare, isNumber: true },
+];
+
+export function AddressTable({
+  items,
+  isReadOnly,
+}: {
+  items: FollowedAddress[];
+  isReadOnly: boolean;
+}) {
+  const [proving, setProving] = useState<string | null>(null);
+  const close = () => setProving(null);
+  return (
+    <div className="overflow-x-auto">
+      <table className="table">
+        <TableHead
+          columns={isReadOnly ? COLUMNS : [...COLUMNS, { name: columns.act, isNumber: true }]}
+        />
+        <tbody>
+          {items.map((item) => (
+            <tr key={item.address}>
+              <Figures {...item} />
+              {!isReadOnly && <Actions {...item} onProve={() => setProving(item.address)} />}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <Dialog open={proving !== null} onClose={close} title={words.prove} wide>
+        {proving && <OwnershipProof address={proving} onDone={close} />}
+      </Dialog>
+    </div>
+  );
+}
+
+function Figures({ address, is_owned, miner }: FollowedAddress) {
+  return (
+    <>
+      <td data-headline>
+        <AddressLink address={address} />
+      </td>
+      <td data-label={columns.standing}>
+        <State tone={is_owned ? "good" : "none"}>{is_owned ? words.owned : words.followed}</State>
+      </td>
+      <td data-label={columns.hashrate} data-align="right">
+        {formatHashrate(miner?.hashrates.ten_minutes)}
+      </td>
+      <td data-label={columns.workers} data-align="right">
+        {formatCount(miner?.workers.active)}
+      </td>
+      <td
+        data-label={columns.balance}
+        data-align="right"
+      >{`${formatXel(miner?.balance_atomic, { digits: 4 })} ${units.xel}`}</td>
+      <td data-label={columns.lastShare} data-align="right">
+        <When at_ms={miner?.last_share_at_ms} />
+      </td>
+    </>
+  );
+}
+
+function Actions({ address, is_owned, onProve }: FollowedAddress & { onProve: () => void }) {
+  const short = shortAddress(address);
+  return (
+    <td>
+      <div className="flex justify-end gap-2 max-sm:pt-1.5">
+        {is_owned ? (
+          <Link
+            to="/miner/$address"
+            params={{ address }}
+            search={{ tab: "settings" }}
+            aria-label={`${words.settings} ${short}`}
+            className={buttonClass()}
+          >
+            {words.settings}
+          </Link>
+        ) : (
+          <Button aria-label={`${words.prove} ${short}`} onClick={onProve}>
+            {words.prove}
+          </Button>
+        )}
+        <ConfirmedButton
+          act={words.remove}
+          of={short}
+          title={words.removeTitle}
+          text={words.removeText(short)}
+          send={() => removeAddress(address)}
+        />
+      </div>
+    </td>
+  );
+}

@@ -1,0 +1,60 @@
+import { useQuery } from "@tanstack/react-query";
+import { use, useState } from "react";
+import { accountQuery, deleteAccount, exportAccount } from "@/api/account";
+import { useAction } from "@/api/action";
+import { download } from "@/lib/download";
+import { ownData as words } from "@/lib/messages/account";
+import { trimmed } from "@/lib/typed";
+import { TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { Section } from "@/ui/section";
+import { LeaveContext } from "../leaving";
+import { Sections } from "../lists";
+
+/** Taking one's data along, and having it deleted. */
+export default function DataPage() {
+  const name = useQuery(accountQuery).data?.name ?? "";
+  const save = useAction(exportAccount, {
+    onDone: (text) => download(`account-${name}.json`, "application/json", text),
+  });
+  return (
+    <Sections>
+      <Section title={words.exportTitle} text={words.exportText}>
+        <Form action={save} kind="plain" submit={words.export} onSubmit={save.run} />
+      </Section>
+      <Section title={words.deleteTitle} text={words.deleteText}>
+        <DeleteForm name={name} />
+      </Section>
+    </Sections>
+  );
+}
+
+function DeleteForm({ name }: { name: string }) {
+  const leave = use(LeaveContext);
+  const [typed, setTyped] = useState("");
+  const [isWrong, setWrong] = useState(false);
+  const action = useAction(deleteAccount, { onDone: () => leave("deleted") });
+  const submit = () => (trimmed(typed).toLowerCase() === name ? action.run() : setWrong(true));
+  return (
+    <Form
+      action={action}
+      kind="danger"
+      submit={words.delete}
+      onSubmit={submit}
+      className="max-w-[26rem]"
+    >
+      <TextField
+        label={words.typeName(name)}
+        error={isWrong && words.wrongName}
+        autoComplete="off"
+        autoCapitalize="none"
+        spellCheck={false}
+        value={typed}
+        onChange={(event) => {
+          setTyped(event.target.value);
+          setWrong(false);
+        }}
+      />
+    </Form>
+  );
+}

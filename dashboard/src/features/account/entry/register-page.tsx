@@ -1,0 +1,62 @@
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useNavigate } from "@tanstack/react-router";
+import { useState } from "react";
+import { noteLoggedIn, register } from "@/api/account";
+import { useAction } from "@/api/action";
+import { serviceQuery } from "@/api/service";
+import { followed, entry as words } from "@/lib/messages/account";
+import { login } from "@/lib/messages/login";
+import { trimmed } from "@/lib/typed";
+import { Card } from "@/ui/card";
+import { Form, Note } from "@/ui/form";
+import { NameField, NewPasswordField } from "@/ui/login/fields";
+import { useAddressField, usePasswordHint } from "../fields";
+import { LoginLink } from "./login";
+
+export default function RegisterPage() {
+  const isOpen = useQuery(serviceQuery).data?.is_registration_open;
+  return (
+    <Card
+      title={words.register}
+      intro={isOpen ? words.registerIntro : words.registerClosed}
+      footer={<LoginLink />}
+    >
+      {isOpen && <RegisterForm />}
+    </Card>
+  );
+}
+
+function RegisterForm() {
+  const queryClient = useQueryClient();
+  const navigate = useNavigate();
+  const [name, setName] = useState("");
+  const [password, setPassword] = useState("");
+  const [isWaiting, setWaiting] = useState(false);
+  const hint = usePasswordHint();
+  const field = useAddressField(words.firstAddress, followed.addHint);
+  const action = useAction(register, {
+    onDone: async ({ expires_at_ms }) => {
+      if (expires_at_ms === null) return setWaiting(true);
+      await noteLoggedIn(queryClient);
+      await navigate({ to: "/account", replace: true });
+    },
+  });
+  const submit = () => {
+    const address = field.isEmpty ? undefined : field.take();
+    if (address !== null)
+      action.run({ name: trimmed(name), password, ...(address && { address }) });
+  };
+  if (isWaiting) return <Note>{words.awaitsApproval}</Note>;
+  return (
+    <Form action={action} submit={words.create} onSubmit={submit}>
+      <NameField value={name} onChange={setName} hint={words.nameHint} />
+      <NewPasswordField
+        label={login.password}
+        hint={hint}
+        value={password}
+        onChange={setPassword}
+      />
+      {field.element}
+    </Form>
+  );
+}

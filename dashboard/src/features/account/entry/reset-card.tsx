@@ -1,0 +1,48 @@
+import { useQueryClient } from "@tanstack/react-query";
+import { type ReactNode, useState } from "react";
+import { noteLoggedOut, type ResetProof, resetPassword } from "@/api/account";
+import { door } from "@/api/door";
+import { entry as words } from "@/lib/messages/account";
+import { Card } from "@/ui/card";
+import { Note } from "@/ui/form";
+import { FactorsForm } from "@/ui/login/factors-form";
+import { NewPasswordField } from "@/ui/login/fields";
+import { usePasswordHint } from "../fields";
+import { LoginLink } from "./login";
+
+/** The last step of both ways. `again` leads to a new proof, should this one be refused. */
+export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNode }) {
+  const queryClient = useQueryClient();
+  const [password, setPassword] = useState("");
+  const [isDone, setDone] = useState(false);
+  const hint = usePasswordHint();
+  if (isDone) {
+    return (
+      <Card title={words.reset}>
+        <Note>
+          {words.resetDone} <LoginLink />
+        </Note>
+      </Card>
+    );
+  }
+  return (
+    <Card title={words.reset} intro={words.resetEnds} footer={again}>
+      <FactorsForm
+        door={door}
+        send={(second) => resetPassword({ ...proof, ...second, password })}
+        submit={words.resetSubmit}
+        onDone={() => {
+          noteLoggedOut(queryClient);
+          setDone(true);
+        }}
+      >
+        <NewPasswordField
+          label={words.newPassword}
+          hint={hint}
+          value={password}
+          onChange={setPassword}
+        />
+      </FactorsForm>
+    </Card>
+  );
+}

@@ -1,0 +1,51 @@
+// Fields that several pages of an account have.
+
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { useLinks } from "@/api/links";
+import { serviceQuery } from "@/api/service";
+import { checkAddress } from "@/lib/address";
+import { addresses } from "@/lib/messages";
+import { entry } from "@/lib/messages/account";
+import { trimmed } from "@/lib/typed";
+import { TextField } from "@/ui/field";
+
+/** A field for an address. `take` gives the address, or says in the field why it is none. */
+export function useAddressField(label: string, hint: string) {
+  const { prefix } = useLinks();
+  const [typed, setTyped] = useState("");
+  const [problem, setProblem] = useState<string | null>(null);
+  return {
+    isEmpty: trimmed(typed) === "",
+    clear: () => setTyped(""),
+    take: (): string | null => {
+      const check = checkAddress(typed, prefix);
+      if (check.ok) return check.address;
+      setProblem(addresses.problems[check.problem]);
+      return null;
+    },
+    element: (
+      <TextField
+        label={label}
+        hint={hint}
+        error={problem}
+        value={typed}
+        onChange={(event) => {
+          setTyped(event.target.value);
+          setProblem(null);
+        }}
+        placeholder={addresses.placeholder(prefix ?? "xel")}
+        spellCheck={false}
+        autoComplete="off"
+        autoCapitalize="none"
+        className="font-mono text-sm"
+      />
+    ),
+  };
+}
+
+/** What this pool wants of a new password. */
+export function usePasswordHint(): string {
+  const { data } = useQuery(serviceQuery);
+  return data ? entry.passwordHint(data.password_chars_min) : "";
+}

@@ -1,0 +1,43 @@
+import type { ReactNode } from "react";
+
+/** Sections in one panel, whose own border stands for the first one's line. */
+export function Sections({ children }: { children: ReactNode }) {
+  return <div className="panel [&>section:first-of-type]:border-t-0">{children}</div>;
+}
+
+/** A few things that an account has; nothing while it has none. */
+export function Items({ children }: { children: ReactNode }) {
+  return (
+    <ul className="divide-y divide-line rounded-lg border border-line not-last:mb-4 empty:hidden">
+      {children}
+    </ul>
+  );
+}
+
+/** One of them, with what can be done to it as its children. */
+export function Item({
+  name,
+  tag,
+  note,
+  children,
+}: {
+  name: string;
+  tag?: ReactNode;
+  note: ReactNode;
+  children: ReactNode;
+}) {
+  return (
+    <li className="flex items-center justify-between gap-3 px-3.5 py-2.5">
+      <div className="min-w-0">
+        <p className="[overflow-wrap:anywhere]">
+          <bdi translate="no" className="mr-2 font-medium">
+            {name}
+          </bdi>
+          {tag}
+        </p>
+        <p className="text-sm text-muted">{note}</p>
+      </div>
+      {children}
+    </li>
+  );
+}

@@ -1,0 +1,17 @@
+import { useQuery } from "@tanstack/react-query";
+import { Outlet } from "@tanstack/react-router";
+import { isMissing } from "@/api/client";
+import { serviceQuery } from "@/api/service";
+import { frame as words } from "@/lib/messages/account";
+import { Card } from "@/ui/card";
+import { Waiting } from "./waiting";
+
+/** Around every page of accounts: no form is shown where the pool would not take it. */
+export default function OfferedFrame() {
+  const query = useQuery(serviceQuery);
+  // A node of a release without accounts does not know the path.
+  const state = query.data?.state ?? (isMissing(query.error) ? "off" : undefined);
+  if (state === undefined) return <Waiting query={query} />;
+  if (state !== "on") return <Card title={words.closed.title} intro={words.closed[state]} />;
+  return <Outlet />;
+}

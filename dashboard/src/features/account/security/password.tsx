@@ -1,0 +1,42 @@
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { accountQuery } from "@/api/account";
+import { changePassword } from "@/api/account-security";
+import { useAction } from "@/api/action";
+import { entry, security } from "@/lib/messages/account";
+import { State } from "@/ui/badge";
+import { Form } from "@/ui/form";
+import { NewPasswordField } from "@/ui/login/fields";
+import { Section } from "@/ui/section";
+import { usePasswordHint } from "../fields";
+
+const words = security.password;
+
+export function PasswordSection() {
+  const name = useQuery(accountQuery).data?.name ?? "";
+  const [password, setPassword] = useState("");
+  const hint = usePasswordHint();
+  const action = useAction(changePassword, { onDone: () => setPassword("") });
+  const isChanged = action.isDone && password === "";
+  return (
+    <Section title={words.title} text={words.text}>
+      <Form
+        action={action}
+        kind="plain"
+        submit={words.submit}
+        onSubmit={() => action.run(password)}
+        beside={<span role="status">{isChanged && <State tone="good">{words.done}</State>}</span>}
+        className="max-w-[26rem]"
+      >
+        {/* Tells a password manager which of its entries changes. */}
+        <input hidden readOnly autoComplete="username" value={name} />
+        <NewPasswordField
+          label={entry.newPassword}
+          hint={hint}
+          value={password}
+          onChange={setPassword}
+        />
+      </Form>
+    </Section>
+  );
+}

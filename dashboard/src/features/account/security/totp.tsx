@@ -1,0 +1,77 @@
+import { useState } from "react";
+import { offerTotp, removeTotp, setTotp } from "@/api/account-security";
+import { useAction } from "@/api/action";
+import { security } from "@/lib/messages/account";
+import { withoutBlanks } from "@/lib/typed";
+import { State } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { CopyLine } from "@/ui/copy";
+import { Dialog } from "@/ui/dialog";
+import { TextField } from "@/ui/field";
+import { Form, Problem } from "@/ui/form";
+import { QrCode } from "@/ui/qr";
+import { Section } from "@/ui/section";
+import { ConfirmedButton } from "../confirmed-button";
+import type { OnCodes } from "./codes";
+
+type Offer = Awaited<ReturnType<typeof offerTotp>>;
+
+const words = security.totp;
+
+export function TotpSection({ isOn, onCodes }: { isOn: boolean; onCodes: OnCodes }) {
+  const [offer, setOffer] = useState<Offer | null>(null);
+  const begin = useAction(offerTotp, { onDone: setOffer });
+  const finish: OnCodes = (codes) => {
+    setOffer(null);
+    onCodes(codes);
+  };
+  return (
+    <Section title={words.title} text={words.text}>
+      <div className="flex flex-wrap items-center gap-x-5 gap-y-2">
+        <State tone={isOn ? "good" : "off"}>{isOn ? words.on : words.off}</State>
+        {isOn ? (
+          <ConfirmedButton
+            act={words.remove}
+            title={words.removeTitle}
+            text={words.removeText}
+            send={removeTotp}
+          />
+        ) : (
+          <Button aria-busy={begin.isBusy} onClick={() => begin.run()}>
+            {words.begin}
+          </Button>
+        )}
+        <Problem>{begin.error}</Problem>
+      </div>
+      <Dialog open={offer !== null} onClose={() => setOffer(null)} title={words.begin}>
+        {offer && <SetUp offer={offer} onCodes={finish} />}
+      </Dialog>
+    </Section>
+  );
+}
+
+function SetUp({ offer: { secret, uri }, onCodes }: { offer: Offer; onCodes: OnCodes }) {
+  const [code, setCode] = useState("");
+  const action = useAction(setTotp, { onDone: (made) => onCodes(made.recovery_codes) });
+  return (
+    <Form
+      action={action}
+      submit={words.submit}
+      onSubmit={() => action.run({ secret, code: withoutBlanks(code) })}
+    >
+      <p className="text-sm text-muted">{words.scan}</p>
+      <div className="mx-auto w-52">
+        <QrCode text={uri} label={words.qr} />
+      </div>
+      <CopyLine text={secret} label={words.copy} wrap />
+      <TextField
+        label={words.code}
+        inputMode="numeric"
+        autoComplete="one-time-code"
+        required
+        value={code}
+        onChange={(event) => setCode(event.target.value)}
+      />
+    </Form>
+  );
+}

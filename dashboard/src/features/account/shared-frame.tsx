@@ -1,0 +1,64 @@
+import { QueryClient, QueryClientProvider, useQuery, useQueryClient } from "@tanstack/react-query";
+import { Outlet, useLocation } from "@tanstack/react-router";
+import { useLayoutEffect, useState } from "react";
+import { accountQuery, noteLoggedOut } from "@/api/account";
+import { readOnlyLink, useIsReadOnly, useSessionLost } from "@/api/private";
+import { frame as words } from "@/lib/messages/account";
+import { remember, remembered } from "@/lib/storage";
+import { Card } from "@/ui/card";
+import { PageTitle } from "@/ui/page-title";
+import { TabLinks } from "./tab-links";
+import { Waiting } from "./waiting";
+
+const REFRESH_MS = 60_000;
+const TABS = [
+  ["/account/shared", words.tabs.addresses],
+  ["/account/shared/groups", words.tabs.groups],
+] as const;
+
+const isLink = (value: unknown): value is string =>
+  typeof value === "string" && /^rpl_[\w-]+$/.test(value);
+
+/** Around what a read-only link shows. The tab keeps its secret for pages that have no fragment. */
+export default function SharedFrame() {
+  const link = useLocation().hash || remembered("link", isLink, "tab");
+  return isLink(link) ? <ThroughLink key={link} link={link} /> : <Over />;
+}
+
+/** Its answers are kept apart from those of an account that is logged in in this browser. */
+function ThroughLink({ link }: { link: string }) {
+  const { queries } = useQueryClient().getDefaultOptions();
+  const [queryClient] = useState(
+    () =>
+      new QueryClient({ defaultOptions: { queries: { ...queries, refetchInterval: REFRESH_MS } } }),
+  );
+  const isInUse = useIsReadOnly();
+  useLayoutEffect(() => {
+    remember("link", link, "tab");
+    readOnlyLink.set(link);
+    return () => readOnlyLink.set(null);
+  }, [link]);
+  useSessionLost(() => noteLoggedOut(queryClient));
+  return (
+    <QueryClientProvider client={queryClient}>
+      {isInUse && <Shared link={link} />}
+    </QueryClientProvider>
+  );
+}
+
+function Shared({ link }: { link: string }) {
+  const query = useQuery(accountQuery);
+  if (query.data === undefined) return <Waiting query={query} />;
+  if (query.data === null) return <Over />;
+  return (
+    <div className="flex flex-col gap-5 max-sm:gap-4">
+      <PageTitle title={words.shared.title} intro={words.shared.intro} />
+      <TabLinks tabs={TABS} hash={link} />
+      <Outlet />
+    </div>
+  );
+}
+
+function Over() {
+  return <Card title={words.shared.over} intro={words.shared.overText} />;
+}

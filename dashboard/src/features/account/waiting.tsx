@@ -1,0 +1,14 @@
+import { frame as words } from "@/lib/messages/account";
+import { Loaded, type Loading, RowsSkeleton } from "@/ui/panel";
+
+/** A whole page of which it is not known yet what it is. */
+export function Waiting({ query }: { query: Loading<unknown> }) {
+  return (
+    <div className="panel">
+      <h1 className="sr-only">{words.title}</h1>
+      <Loaded query={query} skeleton={<RowsSkeleton cells={1} />}>
+        {() => null}
+      </Loaded>
+    </div>
+  );
+}

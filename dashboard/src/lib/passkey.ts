@@ -1,0 +1,88 @@
+// The browser's side of WebAuthn. What is binary travels as base64url.
+
+import { login as words } from "./messages/login";
+
+export type PasskeyProof = {
+  id: string;
+  client_data_json: string;
+  authenticator_data: string;
+  signature: string;
+  user_handle: string;
+};
+
+type Asking = { challenge: string; rp_id: string };
+type Making = Asking & {
+  rp_name: string;
+  user_handle: string;
+  user_name: string;
+  algorithms: number[];
+  exclude: string[];
+};
+
+/** A passkey belongs to a host's name, so an IP address has none. */
+export function canUsePasskeys(): boolean {
+  return "PublicKeyCredential" in globalThis && !/^([\d.]+|\[.*\])$/.test(location.hostname);
+}
+
+/** Has one of this site's passkeys sign a challenge. */
+export async function provePasskey({ challenge, rp_id }: Asking): Promise<PasskeyProof> {
+  const credential = await given(
+    navigator.credentials.get({
+      publicKey: { challenge: bytesOf(challenge), rpId: rp_id, userVerification: "required" },
+    }),
+  );
+  const response = credential.response as AuthenticatorAssertionResponse;
+  if (response.userHandle === null) throw new Error(words.passkey.notGiven);
+  return {
+    id: credential.id,
+    client_data_json: textOf(response.clientDataJSON),
+    authenticator_data: textOf(response.authenticatorData),
+    signature: textOf(response.signature),
+    user_handle: textOf(response.userHandle),
+  };
+}
+
+/** Makes a passkey that knows its account and checks its user, so that it is enough by itself. */
+export async function makePasskey(options: Making) {
+  const name = options.user_name;
+  const credential = await given(
+    navigator.credentials.create({
+      publicKey: {
+        challenge: bytesOf(options.challenge),
+        rp: { id: options.rp_id, name: options.rp_name },
+        user: { id: bytesOf(options.user_handle), name, displayName: name },
+        pubKeyCredParams: options.algorithms.map((alg) => ({ type: "public-key", alg })),
+        excludeCredentials: options.exclude.map((id) => ({ type: "public-key", id: bytesOf(id) })),
+        authenticatorSelection: {
+          residentKey: "required",
+          requireResidentKey: true,
+          userVerification: "required",
+        },
+        attestation: "none",
+      },
+    }),
+  );
+  const response = credential.response as AuthenticatorAttestationResponse;
+  return {
+    client_data_json: textOf(response.clientDataJSON),
+    attestation_object: textOf(response.attestationObject),
+  };
+}
+
+async function given(asked: Promise<Credential | null>): Promise<PublicKeyCredential> {
+  const credential = await asked.catch((cause: Error) => {
+    throw new Error(words.passkey.problems[cause.name] ?? words.passkey.notGiven, { cause });
+  });
+  if (credential === null) throw new Error(words.passkey.notGiven);
+  return credential as PublicKeyCredential;
+}
+
+function bytesOf(text: string): Uint8Array<ArrayBuffer> {
+  const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+}
+
+function textOf(bytes: ArrayBuffer): string {
+  const base64 = btoa(String.fromCharCode(...new Uint8Array(bytes)));
+  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}

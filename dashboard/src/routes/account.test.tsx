@@ -1,0 +1,177 @@
+// The pages of accounts in what real nodes do not readily do: accounts off, a proof that has grown
+// old, lost answers.
+
+import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
+import { act, fireEvent, render, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { learnBases, leaveBase } from "@/api/nodes";
+import SettingsTab from "@/features/miner/settings/tab";
+import { rules } from "@/lib/messages";
+import { entry, frame, ownData } from "@/lib/messages/account";
+import { login } from "@/lib/messages/login";
+import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
+import { type Answers, type Asked, problem, renderPage, serve } from "@/testing/render";
+import { routeTree } from ".";
+
+const API = "/api/v1/account";
+const SERVICE = {
+  state: "on",
+  is_registration_open: true,
+  password_chars_min: 15,
+  is_logged_in: true,
+};
+const DONE = new Response(null, { status: 204 });
+const LOGGED_OUT = problem(401, "login_required", "over");
+const TOO_OLD = problem(403, "step_up_required", "too old");
+const ANSWERS = {
+  [`${API}/service`]: SERVICE,
+  [`GET ${API}`]: { name: "farm", addresses: [] },
+  [`GET ${API}/addresses`]: { items: [{ address: OWNED, is_owned: false, miner: null }] },
+};
+
+afterEach(() => vi.unstubAllGlobals());
+
+function open(path: string, answers: Answers = {}) {
+  const asked = serve({ ...ANSWERS, ...answers });
+  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const history = createMemoryHistory({ initialEntries: [path] });
+  const router = createRouter({ routeTree, context: { queryClient }, history });
+  render(
+    <QueryClientProvider client={queryClient}>
+      <RouterProvider router={router as never} />
+    </QueryClientProvider>,
+  );
+  const changes = () => asked.filter(({ method }) => method !== "GET").map(({ method }) => method);
+  return { asked, changes, queryClient, router };
+}
+
+async function enter(label: string, value: string) {
+  const field = await screen.findByLabelText<HTMLInputElement>(label);
+  fireEvent.change(field, { target: { value } });
+  fireEvent.submit(field.form as HTMLFormElement);
+}
+
+const askToDelete = (typed = "Farm ") => enter(ownData.typeName("farm"), typed);
+
+test.each([
+  [{ state: "off" }, frame.closed.off],
+  [404, frame.closed.off],
+  [{ state: "not_finalized" }, frame.closed.not_finalized],
+  [{ state: "tls_required" }, frame.closed.tls_required],
+])("a pool that says %j shows nothing of accounts", async (service, words) => {
+  const { router } = open("/account/register", { [`${API}/service`]: service });
+  await screen.findByText(words);
+  expect(document.querySelector("input, a[href^='/account']")).toBeNull();
+  await act(() => router.navigate({ to: "/api" }));
+  await screen.findByText("/api/v1/pool");
+  expect(document.body.textContent).not.toContain(API);
+});
+
+test("a pool with accounts leads to them, and says what it keeps of them", async () => {
+  open("/rules");
+  await screen.findByText(rules.keptWithAccounts);
+  expect(document.querySelector("header a[href='/account']")).toBeTruthy();
+});
+
+test("a change that wants a fresh proof is sent again after both factors, and not before", async () => {
+  let isProved = false;
+  const { changes } = open("/account/data", {
+    [`DELETE ${API}`]: () => (isProved ? DONE : TOO_OLD),
+    [`GET ${API}`]: () => (isProved ? LOGGED_OUT : { name: "farm" }),
+    [`${API}/step-up`]: ({ body }: Asked) => {
+      isProved = JSON.stringify(body) === '{"password":" as typed ","code":"123456"}';
+      return isProved ? DONE : problem(401, "second_factor_required", "");
+    },
+  });
+  await askToDelete();
+  await enter(login.password, " as typed ");
+  await enter(login.code, " 123456");
+  await screen.findByText(entry.endings.deleted);
+  expect(changes()).toEqual(["DELETE", "POST", "POST", "DELETE"]);
+});
+
+test("a wrong proof ends no session, and a declined one sends nothing again", async () => {
+  const { changes } = open("/account/data", {
+    [`DELETE ${API}`]: TOO_OLD,
+    [`${API}/step-up`]: problem(401, "login_wrong", "not the password"),
+  });
+  await askToDelete();
+  await enter(login.password, "wrong");
+  await screen.findByText(/not the password/);
+  fireEvent.click(screen.getByLabelText("Close"));
+  await screen.findByText(login.stepUp.declined);
+  expect(changes()).toEqual(["DELETE", "POST"]);
+});
+
+test("another name deletes nothing", async () => {
+  const { changes } = open("/account/data");
+  await askToDelete("barn");
+  await screen.findByText(ownData.wrongName);
+  expect(changes()).toEqual([]);
+});
+
+test("a change whose answer is lost is sent once, and never to another origin", async () => {
+  learnBases(["https://other.example"]);
+  leaveBase("");
+  const { changes } = open("/account/data", {
+    [`DELETE ${API}`]: () => Promise.reject(new TypeError("connection lost")),
+  });
+  await askToDelete();
+  await screen.findByText(login.outcomeUnknown);
+  expect(changes()).toEqual(["DELETE"]);
+  const urls = vi.mocked(fetch).mock.calls.map(([url]) => String(url));
+  const elsewhere = urls.filter((url) => url.includes("other.example"));
+  expect(elsewhere).not.toEqual([]);
+  expect(elsewhere.filter((url) => url.includes(API))).toEqual([]);
+});
+
+test("a session that is over is forgotten, with all that it was told", async () => {
+  const { queryClient } = open("/account", { [`PUT ${API}/addresses`]: LOGGED_OUT });
+  await screen.findByText("Followed");
+  await enter("XELIS address", OWNED);
+  await screen.findByText(entry.endings.lost);
+  const kept = () => JSON.stringify(queryClient.getQueriesData({}));
+  await waitFor(() => expect(kept()).not.toMatch(/farm|xel:/));
+});
+
+test("what is typed into the log-in stays while the page asks again", async () => {
+  const { queryClient } = open("/account/security", { [`GET ${API}`]: LOGGED_OUT });
+  const field = await screen.findByLabelText(login.name);
+  await act(() => queryClient.invalidateQueries());
+  expect(screen.getByLabelText(login.name)).toBe(field);
+});
+
+test("an account that needs approval is told so", async () => {
+  open("/account/register", { [`POST ${API}`]: { name: "farm", expires_at_ms: null } });
+  await enter(login.name, "farm");
+  expect(await screen.findByText(entry.awaitsApproval)).toBeTruthy();
+});
+
+test("a read-only link and one's own account never show each other's addresses", async () => {
+  const { router } = open("/account/shared#rpl_secret", {
+    [`GET ${API}/addresses`]: ({ authorization }: Asked) =>
+      authorization === "Bearer rpl_secret" ? ANSWERS[`GET ${API}/addresses`] : { items: [] },
+  });
+  await screen.findByText("Followed");
+  expect(document.querySelector("main button")).toBeNull();
+  await act(() => router.navigate({ to: "/account" }));
+  await screen.findByText(frame.logOut);
+  expect(screen.queryByText("Followed")).toBeNull();
+  await screen.findByText("No address yet");
+});
+
+test.each([true, false])(
+  "settings open without a signature only if owned: %s",
+  async (is_owned) => {
+    const asked = serve({
+      ...ANSWERS,
+      [`GET ${API}`]: { name: "farm", addresses: [{ address: OWNED, is_owned }] },
+      [`${OF_OWNED}/settings`]: settingsOf(),
+    });
+    const { queryClient } = renderPage(<SettingsTab address={OWNED} />);
+    await waitFor(() => expect(queryClient.getQueryData(["account", "self"])).toBeTruthy());
+    await screen.findByText(is_owned ? "Smallest payout" : "Is this address yours?");
+    expect(asked.some(({ path }) => path.endsWith("/settings"))).toBe(is_owned);
+  },
+);

@@ -1,0 +1,94 @@
+// The pages of accounts. Secrets of links stand in the fragment, which no server or proxy logs.
+
+import { createRoute, lazyRouteComponent } from "@tanstack/react-router";
+import { RANGES } from "@/lib/range";
+import { rootRoute } from "./root";
+import { checked, oneOf } from "./search";
+
+const ofGroups = ({ group, range }: Record<string, unknown>) =>
+  checked({
+    group: typeof group === "number" && Number.isSafeInteger(group) ? group : undefined,
+    range: oneOf(range, RANGES),
+  });
+
+const groupsPage = lazyRouteComponent(() => import("@/features/account/groups/page"));
+const addressesPage = lazyRouteComponent(() => import("@/features/account/addresses/page"));
+
+const offered = createRoute({
+  getParentRoute: () => rootRoute,
+  path: "/account",
+  component: lazyRouteComponent(() => import("@/features/account/offered-frame")),
+});
+
+const own = createRoute({
+  getParentRoute: () => offered,
+  id: "own",
+  component: lazyRouteComponent(() => import("@/features/account/own-frame")),
+});
+
+const shared = createRoute({
+  getParentRoute: () => offered,
+  path: "shared",
+  component: lazyRouteComponent(() => import("@/features/account/shared-frame")),
+});
+
+export const accountRoutes = offered.addChildren([
+  own.addChildren([
+    createRoute({ getParentRoute: () => own, path: "/", component: addressesPage }),
+    createRoute({
+      getParentRoute: () => own,
+      path: "groups",
+      validateSearch: ofGroups,
+      component: groupsPage,
+    }),
+    createRoute({
+      getParentRoute: () => own,
+      path: "notices",
+      component: lazyRouteComponent(() => import("@/features/account/notices/page")),
+    }),
+    createRoute({
+      getParentRoute: () => own,
+      path: "security",
+      component: lazyRouteComponent(() => import("@/features/account/security/page")),
+    }),
+    createRoute({
+      getParentRoute: () => own,
+      path: "access",
+      component: lazyRouteComponent(() => import("@/features/account/access/page")),
+    }),
+    createRoute({
+      getParentRoute: () => own,
+      path: "data",
+      component: lazyRouteComponent(() => import("@/features/account/data/page")),
+    }),
+  ]),
+  shared.addChildren([
+    createRoute({ getParentRoute: () => shared, path: "/", component: addressesPage }),
+    createRoute({
+      getParentRoute: () => shared,
+      path: "groups",
+      validateSearch: ofGroups,
+      component: groupsPage,
+    }),
+  ]),
+  createRoute({
+    getParentRoute: () => offered,
+    path: "register",
+    component: lazyRouteComponent(() => import("@/features/account/entry/register-page")),
+  }),
+  createRoute({
+    getParentRoute: () => offered,
+    path: "forgot",
+    component: lazyRouteComponent(() => import("@/features/account/entry/forgot-page")),
+  }),
+  createRoute({
+    getParentRoute: () => offered,
+    path: "reset",
+    component: lazyRouteComponent(() => import("@/features/account/entry/reset-page")),
+  }),
+  createRoute({
+    getParentRoute: () => offered,
+    path: "unsubscribe",
+    component: lazyRouteComponent(() => import("@/features/account/notices/unsubscribe-page")),
+  }),
+]);

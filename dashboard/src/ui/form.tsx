@@ -1,0 +1,64 @@
+import { CircleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import { Button } from "./button";
+import { cx } from "./cx";
+
+/** Fields, why they were refused, and the button that sends them. */
+export function Form({
+  action,
+  submit,
+  kind = "primary",
+  onSubmit,
+  beside,
+  className,
+  children,
+}: {
+  action: { isBusy: boolean; error: string | undefined };
+  /** What the button says. */
+  submit: string;
+  kind?: "primary" | "plain" | "danger";
+  onSubmit: () => void;
+  /** What stands beside the button. */
+  beside?: ReactNode;
+  className?: string;
+  children?: ReactNode;
+}) {
+  return (
+    <form
+      className={cx("flex flex-col gap-3.5", className)}
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!action.isBusy) onSubmit();
+      }}
+    >
+      {children}
+      <Problem>{action.error}</Problem>
+      <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
+        <Button kind={kind} type="submit" aria-busy={action.isBusy}>
+          {submit}
+        </Button>
+        {beside}
+      </div>
+    </form>
+  );
+}
+
+/** Why something failed; nothing while nothing has. */
+export function Problem({ children }: { children: ReactNode }) {
+  if (!children) return null;
+  return (
+    <p role="alert" className="flex items-start gap-2 text-left text-sm text-bad">
+      <CircleAlert size={16} aria-hidden className="mt-px shrink-0" />
+      <span className="min-w-0">{children}</span>
+    </p>
+  );
+}
+
+/** What has happened, for somebody who has to go on from there. */
+export function Note({ children }: { children: ReactNode }) {
+  return (
+    <p role="status" className="rounded-lg border border-line bg-raised p-3">
+      {children}
+    </p>
+  );
+}

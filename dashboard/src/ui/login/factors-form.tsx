@@ -1,0 +1,67 @@
+import { useMutation } from "@tanstack/react-query";
+import { KeyRound } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { Door, SecondFactor, Verdict } from "@/api/door";
+import { login as words } from "@/lib/messages/login";
+import { canUsePasskeys } from "@/lib/passkey";
+import { trimmed } from "@/lib/typed";
+import { Button } from "../button";
+import { TextField } from "../field";
+import { Form } from "../form";
+
+/** A first proof in its children, and a second factor once the pool has asked for one. */
+export function FactorsForm({
+  door,
+  send,
+  submit,
+  isPasskeyEnough = false,
+  onDone,
+  children,
+}: {
+  door: Door;
+  send: (second: SecondFactor) => Promise<Verdict>;
+  submit: string;
+  /** Whether a passkey is offered from the start. */
+  isPasskeyEnough?: boolean;
+  onDone: () => unknown;
+  children: ReactNode;
+}) {
+  const [isAsked, setAsked] = useState(false);
+  const [typed, setTyped] = useState("");
+  const code = trimmed(typed);
+  const { mutate, isPending, error } = useMutation({
+    mutationFn: async (by: "fields" | "passkey") =>
+      send(by === "passkey" ? { passkey: await door.passkey() } : code ? { code } : {}),
+    gcTime: 0,
+    onSuccess: (verdict) => (verdict === "proved" ? onDone() : setAsked(true)),
+  });
+  const hasPasskeys = (isPasskeyEnough || isAsked) && canUsePasskeys();
+  return (
+    <Form
+      action={{ isBusy: isPending, error: error?.message }}
+      submit={submit}
+      onSubmit={() => mutate("fields")}
+      beside={
+        hasPasskeys && (
+          <Button onClick={() => !isPending && mutate("passkey")}>
+            <KeyRound size={15} aria-hidden /> {words.passkey.use}
+          </Button>
+        )
+      }
+    >
+      {children}
+      {isAsked && (
+        <TextField
+          label={words.code}
+          hint={`${words.secondFactor} ${words.codeHint}`}
+          autoComplete="one-time-code"
+          autoCapitalize="none"
+          spellCheck={false}
+          autoFocus
+          value={typed}
+          onChange={(event) => setTyped(event.target.value)}
+        />
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,26 @@
+import { useState } from "react";
+import type { Door } from "@/api/door";
+import { login as words } from "@/lib/messages/login";
+import { trimmed } from "@/lib/typed";
+import { FactorsForm } from "./factors-form";
+import { NameField, PasswordField } from "./fields";
+
+/** Logs in by name, password and code, or by a passkey alone. */
+export function LoginForm({ door, onDone }: { door: Door; onDone: () => unknown }) {
+  const [name, setName] = useState("");
+  const [password, setPassword] = useState("");
+  return (
+    <FactorsForm
+      door={door}
+      send={(second) =>
+        door.logIn(second.passkey ? second : { name: trimmed(name), password, ...second })
+      }
+      submit={words.submit}
+      isPasskeyEnough
+      onDone={onDone}
+    >
+      <NameField value={name} onChange={setName} />
+      <PasswordField value={password} onChange={setPassword} />
+    </FactorsForm>
+  );
+}

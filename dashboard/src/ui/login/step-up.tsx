@@ -1,0 +1,36 @@
+import { useState } from "react";
+import type { Door } from "@/api/door";
+import type { StepUpRequest } from "@/api/private";
+import { login as words } from "@/lib/messages/login";
+import { Dialog } from "../dialog";
+import { FactorsForm } from "./factors-form";
+import { PasswordField } from "./fields";
+
+/** Asks for a fresh proof while a request waits for one. */
+export function StepUpDialog({ door, request }: { door: Door; request: StepUpRequest | null }) {
+  return (
+    <Dialog
+      open={request !== null}
+      onClose={() => request?.settle(false)}
+      title={words.stepUp.title}
+    >
+      <StepUpForm door={door} onDone={() => request?.settle(true)} />
+    </Dialog>
+  );
+}
+
+function StepUpForm({ door, onDone }: { door: Door; onDone: () => void }) {
+  const [password, setPassword] = useState("");
+  return (
+    <FactorsForm
+      door={door}
+      send={(second) => door.stepUp(second.passkey ? second : { password, ...second })}
+      submit={words.stepUp.submit}
+      isPasskeyEnough
+      onDone={onDone}
+    >
+      <p className="text-sm text-muted">{words.stepUp.text}</p>
+      <PasswordField value={password} onChange={setPassword} />
+    </FactorsForm>
+  );
+}
