@@ -1,3 +1,15 @@
-//! Sealing, passwords and second factors.
+//! What accounts keep secret, and how people prove who they are: the one place that seals and opens.
+//!
+//! The books are replicated, backed up and exported, so a password's hash, a TOTP secret or a contact
+//! enters them only sealed by the [`Keyring`], whose keys are a file of each node. Nothing here reads a
+//! clock or draws randomness: callers hand both in.
 
 #![forbid(unsafe_code)]
+
+mod keyring;
+pub mod passkey;
+pub mod password;
+pub mod recovery;
+pub mod totp;
+
+pub use keyring::{Keyring, KeyringError, OpenError, Purpose, SEALED_OVERHEAD, key_id_of};

@@ -1,0 +1,215 @@
+//! Passkeys: what a relying party checks by sections 7.1 and 7.2 of Web Authentication.
+//!
+//! Attestation is not asked for and not looked at: any make of authenticator will do. User verification
+//! is required, so a passkey is two factors by itself. Whether a challenge is the pool's and unused, and
+//! whether a counter has risen, is the caller's affair: both are handed back.
+
+mod cbor;
+mod cose;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::digest::{SHA256, digest};
+use serde::Deserialize;
+
+use cbor::Item;
+use cose::PublicKey;
+
+pub use cose::ALGORITHMS;
+
+/// Most bytes of a credential's id, by the specification.
+const ID_BYTES_MAX: usize = 1_023;
+/// Bytes that name the make of an authenticator.
+const AAGUID_BYTES: usize = 16;
+
+const USER_PRESENT: u8 = 0x01;
+const USER_VERIFIED: u8 = 0x04;
+const BACKUP_ELIGIBLE: u8 = 0x08;
+const BACKED_UP: u8 = 0x10;
+const HAS_CREDENTIAL: u8 = 0x40;
+
+/// The site that a passkey is used at.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RelyingParty {
+    /// Its host name, such as `pool.example`.
+    pub id: String,
+    /// Where its pages are, such as `https://pool.example:8443`.
+    pub origin: String,
+}
+
+/// A passkey that an authenticator has just made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Registered {
+    /// What the authenticator knows it by.
+    pub id: Vec<u8>,
+    /// To be stored for [`verify`]: the hash of its site's name, and its COSE key.
+    pub public_key: Vec<u8>,
+    /// One of [`ALGORITHMS`].
+    pub algorithm: i32,
+    /// Its challenge and counter.
+    pub answered: Answered,
+}
+
+/// What is left to check of a good answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Answered {
+    /// The challenge that it answers.
+    pub challenge: Vec<u8>,
+    /// The authenticator's counter; always 0 for one that does not count.
+    pub sign_count: u32,
+}
+
+/// What `navigator.credentials.get` gives.
+#[derive(Debug, Clone, Copy)]
+pub struct Assertion<'a> {
+    /// What the browser says.
+    pub client_data_json: &'a [u8],
+    /// What the authenticator says.
+    pub authenticator_data: &'a [u8],
+    /// The signature over both.
+    pub signature: &'a [u8],
+}
+
+/// Why an authenticator's answer is not taken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum PasskeyError {
+    /// This part cannot be read.
+    #[error("its {0} is not what a browser makes")]
+    Malformed(&'static str),
+    /// It was made for another site, or in a frame of one.
+    #[error("it is for another site")]
+    OtherSite,
+    /// Nobody was there, or nobody showed who he is.
+    #[error("the authenticator did not ask for a PIN, a fingerprint or a face")]
+    NotVerified,
+    /// The key is of another kind.
+    #[error("its key is none of Ed25519, ES256 and RS256 with 2,048 to 4,096 bits")]
+    Algorithm,
+    /// The signature is not the key's over this answer.
+    #[error("its signature is wrong")]
+    Signature,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ClientData {
+    r#type: String,
+    challenge: String,
+    origin: String,
+    cross_origin: Option<bool>,
+    top_origin: Option<String>,
+}
+
+struct AuthenticatorData<'a> {
+    site_hash: &'a [u8],
+    flags: u8,
+    sign_count: u32,
+    rest: &'a [u8],
+}
+
+/// Checks what `navigator.credentials.create` gives.
+///
+/// # Errors
+/// When it is no new passkey for this site whose user was verified.
+pub fn register(
+    site: &RelyingParty,
+    client_data_json: &[u8],
+    attestation_object: &[u8],
+) -> Result<Registered, PasskeyError> {
+    let challenge = challenge_of(site, client_data_json, "webauthn.create")?;
+    let object = cbor::read(attestation_object);
+    let data = object.and_then(|(object, _)| object.bytes_at(&Item::Text(b"authData")));
+    let data = data.ok_or(PasskeyError::Malformed("attestation object"))?;
+    let data = AuthenticatorData::checked(site, data)?;
+    let credential = data.credential();
+    let (id, key) = credential.ok_or(PasskeyError::Malformed("credential"))?;
+    let (algorithm, _) = PublicKey::read(key).ok_or(PasskeyError::Algorithm)?;
+    Ok(Registered {
+        id: id.to_vec(),
+        algorithm,
+        public_key: [data.site_hash, key].concat(),
+        answered: Answered {
+            challenge,
+            sign_count: data.sign_count,
+        },
+    })
+}
+
+/// Checks an assertion against the `public_key` that [`register`] gave.
+///
+/// # Errors
+/// When that passkey has not signed it, for this site and with its user verified.
+pub fn verify(
+    site: &RelyingParty,
+    public_key: &[u8],
+    assertion: Assertion<'_>,
+) -> Result<Answered, PasskeyError> {
+    let challenge = challenge_of(site, assertion.client_data_json, "webauthn.get")?;
+    let data = AuthenticatorData::checked(site, assertion.authenticator_data)?;
+    let key = public_key.strip_prefix(data.site_hash);
+    let key = PublicKey::read(key.ok_or(PasskeyError::OtherSite)?);
+    let (_, key) = key.ok_or(PasskeyError::Algorithm)?;
+    let client_hash = digest(&SHA256, assertion.client_data_json);
+    let signed = [assertion.authenticator_data, client_hash.as_ref()].concat();
+    if !key.has_signed(&signed, assertion.signature) {
+        return Err(PasskeyError::Signature);
+    }
+    Ok(Answered {
+        challenge,
+        sign_count: data.sign_count,
+    })
+}
+
+fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<u8>, PasskeyError> {
+    let malformed = PasskeyError::Malformed("client data");
+    let data: ClientData = serde_json::from_slice(json).map_err(|_| malformed)?;
+    if data.r#type != ceremony {
+        return Err(malformed);
+    }
+    let is_framed = data.cross_origin == Some(true) || data.top_origin.is_some();
+    if data.origin != site.origin || is_framed {
+        return Err(PasskeyError::OtherSite);
+    }
+    let challenge = URL_SAFE_NO_PAD.decode(data.challenge);
+    challenge.map_err(|_| malformed)
+}
+
+impl<'a> AuthenticatorData<'a> {
+    fn checked(site: &RelyingParty, bytes: &'a [u8]) -> Result<Self, PasskeyError> {
+        let data =
+            Self::read(bytes).filter(|data| data.has(BACKUP_ELIGIBLE) || !data.has(BACKED_UP));
+        let data = data.ok_or(PasskeyError::Malformed("authenticator data"))?;
+        if data.site_hash != digest(&SHA256, site.id.as_bytes()).as_ref() {
+            return Err(PasskeyError::OtherSite);
+        }
+        if !data.has(USER_PRESENT | USER_VERIFIED) {
+            return Err(PasskeyError::NotVerified);
+        }
+        Ok(data)
+    }
+
+    fn read(bytes: &'a [u8]) -> Option<Self> {
+        let (site_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
+        let (flags, rest) = rest.split_first()?;
+        let (sign_count, rest) = rest.split_first_chunk()?;
+        Some(Self {
+            site_hash,
+            flags: *flags,
+            sign_count: u32::from_be_bytes(*sign_count),
+            rest,
+        })
+    }
+
+    fn has(&self, flags: u8) -> bool {
+        self.flags & flags == flags
+    }
+
+    /// The id and the COSE key of a new credential; extensions may follow them.
+    fn credential(&self) -> Option<(&'a [u8], &'a [u8])> {
+        let (length, rest) = self.rest.get(AAGUID_BYTES..)?.split_first_chunk()?;
+        let (id, rest) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
+        let (_, extensions) = cbor::read(rest)?;
+        let key = &rest[..rest.len() - extensions.len()];
+        (self.has(HAS_CREDENTIAL) && (1..=ID_BYTES_MAX).contains(&id.len())).then_some((id, key))
+    }
+}

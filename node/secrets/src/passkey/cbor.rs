@@ -1,0 +1,85 @@
+//! As much of CBOR (RFC 8949) as authenticators write: definite lengths and no tags (CTAP 2, "canonical
+//! CBOR encoding form").
+
+/// CTAP allows four levels; some room is left.
+const DEPTH_MAX: usize = 8;
+
+/// One value.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Item<'a> {
+    Integer(i128),
+    Bytes(&'a [u8]),
+    Text(&'a [u8]),
+    Map(Vec<(Item<'a>, Item<'a>)>),
+    /// An array, a float or a simple value, which nothing here looks into.
+    Other,
+}
+
+/// The first value of these bytes, and what follows it.
+pub(super) fn read(mut bytes: &[u8]) -> Option<(Item<'_>, &[u8])> {
+    let item = next(&mut bytes, DEPTH_MAX)?;
+    Some((item, bytes))
+}
+
+impl<'a> Item<'a> {
+    /// The bytes that a map has under a key.
+    pub(super) fn bytes_at(&self, key: &Item<'_>) -> Option<&'a [u8]> {
+        match self.at(key)? {
+            Item::Bytes(bytes) => Some(bytes),
+            _ => None,
+        }
+    }
+
+    /// The number that a map has under a key.
+    pub(super) fn integer_at(&self, key: &Item<'_>) -> Option<i128> {
+        match self.at(key)? {
+            Item::Integer(number) => Some(*number),
+            _ => None,
+        }
+    }
+
+    /// A key that is there twice has no value.
+    fn at(&self, key: &Item<'_>) -> Option<&Self> {
+        let Item::Map(entries) = self else {
+            return None;
+        };
+        let mut found = entries.iter().filter(|(known, _)| known == key);
+        let (_, value) = found.next()?;
+        found.next().is_none().then_some(value)
+    }
+}
+
+/// Every value takes a byte at least, so no length that the input claims makes more work than it has bytes.
+fn next<'a>(bytes: &mut &'a [u8], depth: usize) -> Option<Item<'a>> {
+    let depth = depth.checked_sub(1)?;
+    let head = *bytes.split_off_first()?;
+    let argument = match head & 0x1f {
+        small @ 0..24 => u64::from(small),
+        size @ 24..28 => {
+            let digits = bytes.split_off(..1_usize << (size - 24))?.iter();
+            digits.fold(0, |number, byte| number << 8 | u64::from(*byte))
+        }
+        _ => return None,
+    };
+    Some(match head >> 5 {
+        0 => Item::Integer(argument.into()),
+        1 => Item::Integer(-1 - i128::from(argument)),
+        2 => Item::Bytes(bytes.split_off(..usize::try_from(argument).ok()?)?),
+        3 => Item::Text(bytes.split_off(..usize::try_from(argument).ok()?)?),
+        4 => {
+            for _ in 0..argument {
+                next(bytes, depth)?;
+            }
+            Item::Other
+        }
+        5 => {
+            let mut entries = Vec::new();
+            for _ in 0..argument {
+                entries.push((next(bytes, depth)?, next(bytes, depth)?));
+            }
+            Item::Map(entries)
+        }
+        7 => Item::Other,
+        _ => return None,
+    })
+}

@@ -1,0 +1,72 @@
+//! Public keys as authenticators write them (COSE: RFC 9053, and RFC 8230 for RSA), and their signatures.
+
+use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
+
+use super::cbor::{self, Item};
+
+/// The algorithms that are taken, by their COSE numbers, the preferred one first.
+pub const ALGORITHMS: [i32; 3] = [EDDSA, ES256, RS256];
+
+const EDDSA: i32 = -8;
+const ES256: i32 = -7;
+const RS256: i32 = -257;
+
+const KEY_TYPE: Item<'_> = Item::Integer(1);
+const ALGORITHM: Item<'_> = Item::Integer(3);
+const CURVE: Item<'_> = Item::Integer(-1);
+const X: Item<'_> = Item::Integer(-2);
+const Y: Item<'_> = Item::Integer(-3);
+const MODULUS: Item<'_> = Item::Integer(-1);
+const EXPONENT: Item<'_> = Item::Integer(-2);
+
+const TYPE_OKP: i128 = 1;
+const TYPE_EC2: i128 = 2;
+const TYPE_RSA: i128 = 3;
+const CURVE_P256: i128 = 1;
+const CURVE_ED25519: i128 = 6;
+
+/// Most bytes of a key: one of RSA with 4,096 bits fits.
+const KEY_BYTES_MAX: usize = 600;
+
+pub(super) enum PublicKey<'a> {
+    Curve(UnparsedPublicKey<Vec<u8>>),
+    Rsa(RsaPublicKeyComponents<&'a [u8]>),
+}
+
+impl<'a> PublicKey<'a> {
+    /// Which of [`ALGORITHMS`] it is for, and the key; none without the type, curve and lengths of one.
+    pub(super) fn read(bytes: &'a [u8]) -> Option<(i32, Self)> {
+        let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
+        let coordinate = |name| key.bytes_at(&name).filter(|bytes| bytes.len() == 32);
+        let algorithm = i32::try_from(key.integer_at(&ALGORITHM)?).ok()?;
+        match (
+            algorithm,
+            key.integer_at(&KEY_TYPE)?,
+            key.integer_at(&CURVE),
+        ) {
+            (EDDSA, TYPE_OKP, Some(CURVE_ED25519)) => {
+                let key = UnparsedPublicKey::new(&signature::ED25519, coordinate(X)?.to_vec());
+                Some((algorithm, Self::Curve(key)))
+            }
+            (ES256, TYPE_EC2, Some(CURVE_P256)) => {
+                let uncompressed = [&[4], coordinate(X)?, coordinate(Y)?].concat();
+                let key = UnparsedPublicKey::new(&signature::ECDSA_P256_SHA256_ASN1, uncompressed);
+                Some((algorithm, Self::Curve(key)))
+            }
+            (RS256, TYPE_RSA, _) => {
+                let (n, e) = (key.bytes_at(&MODULUS)?, key.bytes_at(&EXPONENT)?);
+                let key = Self::Rsa(RsaPublicKeyComponents { n, e });
+                (256..=512).contains(&n.len()).then_some((algorithm, key))
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn has_signed(&self, message: &[u8], signed: &[u8]) -> bool {
+        let verified = match self {
+            Self::Curve(key) => key.verify(message, signed),
+            Self::Rsa(key) => key.verify(&signature::RSA_PKCS1_2048_8192_SHA256, message, signed),
+        };
+        verified.is_ok()
+    }
+}

@@ -1,0 +1,147 @@
+//! Passwords: which ones are taken, and their hashes (argon2id, RFC 9106).
+//!
+//! A stored hash is its memory in KiB and its passes (4 bytes each, big-endian), 32 bytes of output, and
+//! the salt; so costs can rise without old hashes going bad. Hashing takes tens of milliseconds and
+//! never belongs on a thread that serves the network.
+
+use std::collections::BTreeSet;
+
+use argon2::{Algorithm, Argon2, Block, Params, Version};
+use subtle::ConstantTimeEq;
+
+/// Fewest characters, as NIST SP 800-63B-4 wants of a password that may be the only factor.
+pub const CHARS_MIN: usize = 15;
+/// Most characters.
+pub const CHARS_MAX: usize = 256;
+
+/// One of the settings that OWASP recommends.
+const COST: Cost = Cost {
+    memory_kib: 19_456,
+    passes: 2,
+};
+/// What a stored hash may ask for.
+const COST_MAX: Cost = Cost {
+    memory_kib: 65_536,
+    passes: 8,
+};
+/// Fewest characters that do not follow from those before them.
+const SURPRISES_MIN: usize = 8;
+/// What people type to make a password long.
+const FILLERS: [&str; 9] = [
+    "abcdefghijklmnopqrstuvwxyz",
+    "01234567890",
+    "qwertyuiopasdfghjklzxcvbnm",
+    "qwertzuiopasdfghjklyxcvbnm",
+    "1qaz2wsx3edc4rfv5tgb6yhn",
+    "1q2w3e4r5t6y7u8i9o0p",
+    "password",
+    "raftpool",
+    "xelis",
+];
+
+/// Why a password is not taken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Weakness {
+    /// It has only so many characters.
+    #[error("it has {0} characters and needs {CHARS_MIN}; a few unrelated words make a good one")]
+    Short(usize),
+    /// It has too many.
+    #[error("it has more than {CHARS_MAX} characters")]
+    Long,
+    /// It is long only by what anybody would try first.
+    #[error("it is mostly repetition, a row of keys or the account's name; take unrelated words")]
+    Guessable,
+}
+
+/// Hashes one password after the other in the same 19 MiB. Taking and freeing them each time would have a
+/// thread of low priority hold the lock of the whole process's memory map.
+#[derive(Default)]
+pub struct Hasher {
+    memory: Vec<Block>,
+}
+
+#[derive(Clone, Copy)]
+struct Cost {
+    memory_kib: u32,
+    passes: u32,
+}
+
+/// Whether a new password will do for the account of this name.
+///
+/// # Errors
+/// What is wrong with it, for whoever typed it.
+pub fn check(password: &str, name: &str) -> Result<(), Weakness> {
+    match password.chars().count() {
+        count if count < CHARS_MIN => Err(Weakness::Short(count)),
+        count if count > CHARS_MAX => Err(Weakness::Long),
+        _ if surprises(password, name) < SURPRISES_MIN => Err(Weakness::Guessable),
+        _ => Ok(()),
+    }
+}
+
+/// A stored hash that no password matches, and that takes as long to try as any other.
+pub fn decoy() -> Vec<u8> {
+    stored(&[0; 32], &[0; 16])
+}
+
+impl Hasher {
+    /// What is stored of a password; `salt` must be fresh.
+    pub fn hash(&mut self, password: &str, salt: &[u8; 16]) -> Vec<u8> {
+        let output = self
+            .argon2id(password, salt, COST)
+            .expect("the costs and the salt's length are valid");
+        stored(&output, salt)
+    }
+
+    /// Whether this is the password of a stored hash.
+    pub fn matches(&mut self, password: &str, stored: &[u8]) -> bool {
+        let mut compare = || {
+            let (memory_kib, rest) = stored.split_first_chunk()?;
+            let (passes, rest) = rest.split_first_chunk()?;
+            let (output, salt) = rest.split_first_chunk::<32>()?;
+            let cost = Cost {
+                memory_kib: u32::from_be_bytes(*memory_kib),
+                passes: u32::from_be_bytes(*passes),
+            };
+            Some(self.argon2id(password, salt, cost)?.ct_eq(output).into())
+        };
+        compare().unwrap_or(false)
+    }
+
+    fn argon2id(&mut self, password: &str, salt: &[u8], cost: Cost) -> Option<[u8; 32]> {
+        if cost.memory_kib > COST_MAX.memory_kib || cost.passes > COST_MAX.passes {
+            return None;
+        }
+        let mut output = [0; 32];
+        let params = Params::new(cost.memory_kib, cost.passes, 1, Some(output.len())).ok()?;
+        self.memory.resize(params.block_count(), Block::default());
+        let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
+        let hashed = argon2.hash_password_into_with_memory(
+            password.as_bytes(),
+            salt,
+            &mut output,
+            &mut self.memory,
+        );
+        hashed.ok().map(|()| output)
+    }
+}
+
+fn stored(output: &[u8; 32], salt: &[u8; 16]) -> Vec<u8> {
+    let (memory_kib, passes) = (COST.memory_kib.to_be_bytes(), COST.passes.to_be_bytes());
+    [&memory_kib[..], &passes, output, salt].concat()
+}
+
+/// Counts the triples of characters that are neither repeated nor, in either direction, part of the
+/// name or of a filler.
+fn surprises(password: &str, name: &str) -> usize {
+    let triples = |text: &str| -> BTreeSet<[char; 3]> {
+        let characters: Vec<char> = text.to_lowercase().chars().collect();
+        characters.array_windows().copied().collect()
+    };
+    let mut left = triples(password);
+    for [a, b, c] in FILLERS.into_iter().chain([name]).flat_map(triples) {
+        left.remove(&[a, b, c]);
+        left.remove(&[c, b, a]);
+    }
+    left.len()
+}

@@ -1,0 +1,74 @@
+//! Codes of authenticator apps (RFC 6238) with the settings that all of them know: SHA-1, six digits,
+//! thirty seconds.
+
+use data_encoding::BASE32_NOPAD;
+use ring::hmac;
+use subtle::ConstantTimeEq;
+
+/// Bytes of a secret: the 160 bits that RFC 4226 recommends.
+pub const SECRET_BYTES: usize = 20;
+/// How long a code is shown.
+pub const STEP_MS: u64 = 30_000;
+
+/// The number of the step that a moment lies in.
+pub fn step_at(now_ms: u64) -> u64 {
+    now_ms / STEP_MS
+}
+
+/// The six digits of a step.
+pub fn code(secret: &[u8], step: u64) -> String {
+    let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret);
+    let tag = hmac::sign(&key, &step.to_be_bytes());
+    let tag = tag.as_ref();
+    let at = usize::from(tag[19] & 0xf);
+    let number = u32::from_be_bytes([tag[at] & 0x7f, tag[at + 1], tag[at + 2], tag[at + 3]]);
+    format!("{:06}", number % 1_000_000)
+}
+
+/// The step whose code was typed: the present one or a neighbour, because clocks differ and people take
+/// their time. Blanks and hyphens do not count. That a step is taken once is the caller's affair.
+pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
+    let typed = without_separators(typed);
+    let now = step_at(now_ms);
+    let steps = now.saturating_sub(1)..=now + 1;
+    let is_typed = |step: &u64| {
+        code(secret, *step)
+            .as_bytes()
+            .ct_eq(typed.as_bytes())
+            .into()
+    };
+    steps.filter(is_typed).max()
+}
+
+/// A secret as people type it into an app.
+pub fn text_of(secret: &[u8]) -> String {
+    BASE32_NOPAD.encode(secret)
+}
+
+/// The secret of such a text, in any case and grouping; none when it has another length.
+pub fn secret_of(text: &str) -> Option<Vec<u8>> {
+    let text = without_separators(text).to_ascii_uppercase();
+    let secret = BASE32_NOPAD.decode(text.as_bytes()).ok()?;
+    (secret.len() == SECRET_BYTES).then_some(secret)
+}
+
+/// What a QR code for an app says.
+pub fn uri(secret: &[u8], issuer: &str, name: &str) -> String {
+    // Apps part issuer and name at the first colon, also at an escaped one.
+    let (issuer, name) = (escaped(&issuer.replace(':', " ")), escaped(name));
+    let secret = text_of(secret);
+    format!("otpauth://totp/{issuer}:{name}?secret={secret}&issuer={issuer}")
+}
+
+pub(crate) fn without_separators(typed: &str) -> String {
+    let counts = |character: &char| !character.is_whitespace() && *character != '-';
+    typed.chars().filter(counts).collect()
+}
+
+fn escaped(text: &str) -> String {
+    let escape = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(escape).collect()
+}

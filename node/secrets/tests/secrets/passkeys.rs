@@ -1,0 +1,136 @@
+//! What Chromium's virtual authenticator answered (`testdata/record-passkeys.mjs`), whole and damaged.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use raftpool_secrets::passkey::{
+    self, Answered, Assertion, PasskeyError, Registered, RelyingParty,
+};
+use serde_json::Value;
+
+fn recorded() -> (RelyingParty, [Value; 4]) {
+    let text = include_str!("../../testdata/passkeys.json");
+    let mut all: Value = serde_json::from_str(text).expect("JSON");
+    let site = RelyingParty {
+        id: "localhost".into(),
+        origin: all["origin"].as_str().expect("an origin").into(),
+    };
+    let passkeys = serde_json::from_value(all["passkeys"].take());
+    (site, passkeys.expect("four passkeys"))
+}
+
+fn bytes(text: &Value) -> Vec<u8> {
+    let text = text.as_str().expect("text");
+    URL_SAFE_NO_PAD.decode(text).expect("base64url")
+}
+
+fn register(site: &RelyingParty, passkey: &Value) -> Result<Registered, PasskeyError> {
+    let [client, object] =
+        ["clientDataJSON", "attestationObject"].map(|name| bytes(&passkey["made"][name]));
+    passkey::register(site, &client, &object)
+}
+
+fn parts(answer: &Value) -> [Vec<u8>; 3] {
+    ["clientDataJSON", "authenticatorData", "signature"].map(|name| bytes(&answer[name]))
+}
+
+fn verify(site: &RelyingParty, key: &[u8], parts: &[Vec<u8>; 3]) -> Result<Answered, PasskeyError> {
+    let [client_data_json, authenticator_data, signature] = parts;
+    let assertion = Assertion {
+        client_data_json,
+        authenticator_data,
+        signature,
+    };
+    passkey::verify(site, key, assertion)
+}
+
+#[test]
+fn passkeys_of_chromium_are_taken_with_each_algorithm_when_their_user_was_verified() {
+    let (site, passkeys) = recorded();
+    for passkey in &passkeys {
+        let made = register(&site, passkey).unwrap();
+        assert_eq!(made.id, bytes(&passkey["id"]));
+        assert_eq!(made.algorithm, passkey["alg"]);
+        assert_eq!(made.answered.challenge, b"the challenge to create");
+        let answer = |given| verify(&site, &made.public_key, &parts(given));
+        let used = answer(&passkey["used"]).unwrap();
+        assert_eq!(used.challenge, b"the challenge to get");
+        assert_eq!((made.answered.sign_count, used.sign_count), (1, 2));
+        assert_eq!(
+            answer(&passkey["unverified"]),
+            Err(PasskeyError::NotVerified)
+        );
+        for other in passkeys.iter().filter(|other| *other != passkey) {
+            assert_eq!(answer(&other["used"]), Err(PasskeyError::Signature));
+        }
+    }
+}
+
+#[test]
+fn an_answer_is_good_for_one_site_and_one_ceremony() {
+    let (site, [passkey, ..]) = recorded();
+    let key = register(&site, &passkey).unwrap().public_key;
+    for (id, origin) in [
+        ("pool.example", &*site.origin),
+        ("localhost", "http://localhost"),
+    ] {
+        let other = RelyingParty {
+            id: id.into(),
+            origin: origin.into(),
+        };
+        assert_eq!(register(&other, &passkey), Err(PasskeyError::OtherSite));
+        assert_eq!(
+            verify(&other, &key, &parts(&passkey["used"])),
+            Err(PasskeyError::OtherSite)
+        );
+    }
+    let client = String::from_utf8(bytes(&passkey["made"]["clientDataJSON"])).unwrap();
+    let object = bytes(&passkey["made"]["attestationObject"]);
+    let with = |old, new| passkey::register(&site, client.replace(old, new).as_bytes(), &object);
+    assert_eq!(
+        with(":false", ":true"),
+        Err(PasskeyError::OtherSite),
+        "in a frame"
+    );
+    assert_eq!(
+        with(".create", ".get"),
+        Err(PasskeyError::Malformed("client data"))
+    );
+}
+
+#[test]
+fn no_byte_of_an_assertion_can_be_changed_or_cut() {
+    let (site, passkeys) = recorded();
+    for passkey in &passkeys {
+        let key = register(&site, passkey).unwrap().public_key;
+        let whole = parts(&passkey["used"]);
+        for (part, bytes) in whole.iter().enumerate() {
+            for place in 0..bytes.len() {
+                let mut changed = whole.clone();
+                changed[part][place] ^= 1;
+                assert!(verify(&site, &key, &changed).is_err(), "{part} {place}");
+                changed[part].truncate(place);
+                assert!(verify(&site, &key, &changed).is_err(), "{part} {place}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_damaged_attestation_object_is_refused_or_gives_a_key_within_bounds() {
+    let (site, passkeys) = recorded();
+    for passkey in &passkeys {
+        let client = bytes(&passkey["made"]["clientDataJSON"]);
+        let whole = bytes(&passkey["made"]["attestationObject"]);
+        let read = |object: &[u8]| passkey::register(&site, &client, object);
+        for place in 0..whole.len() {
+            assert!(read(&whole[..place]).is_err(), "{place}");
+            // Heads with the longest lengths, without one, and of a tag.
+            for head in [0x00, 0x3b, 0x5b, 0x7b, 0x9b, 0xbb, 0xbf, 0xc0, 0xff] {
+                let mut changed = whole.clone();
+                changed[place] = head;
+                assert!(!read(&changed).is_ok_and(|made| made.public_key.len() > 632));
+            }
+        }
+        assert!(read(&vec![0x81; 1_000_000]).is_err(), "arrays in arrays");
+    }
+}
