@@ -30,7 +30,7 @@ takes! {
     responses((status = 200, description = "As of the index it names", body = At<Series>))
 )]
 pub(crate) async fn pool_series(State(app): State<App>, asked: Asked<Stretch>) -> Answer<Series> {
-    let query = query(&asked.by);
+    let query = asked.by.query();
     app.reader
         .read(asked.min_index, move |view| {
             Ok(Series::new(query.step, view.pool_series(query)?))
@@ -52,7 +52,7 @@ pub(crate) async fn miner_series(
     asked: Asked<MinersStretch>,
 ) -> Answer<Series> {
     let MinersStretch { worker, stretch } = asked.by;
-    let query = query(&stretch);
+    let query = stretch.query();
     let (wanted, name) = (address.clone(), worker.clone());
     let found = app.reader.read(asked.min_index, move |view| {
         let spans = match &name {
@@ -67,10 +67,13 @@ pub(crate) async fn miner_series(
     })
 }
 
-fn query(stretch: &Stretch) -> SeriesQuery {
-    SeriesQuery {
-        step: stretch.step.unwrap_or(Step::Hour),
-        since_ms: stretch.since_ms.unwrap_or(0),
-        before_ms: stretch.before_ms.unwrap_or(u64::MAX),
+impl Stretch {
+    /// The same as the ledger is asked for it.
+    pub(crate) fn query(&self) -> SeriesQuery {
+        SeriesQuery {
+            step: self.step.unwrap_or(Step::Hour),
+            since_ms: self.since_ms.unwrap_or(0),
+            before_ms: self.before_ms.unwrap_or(u64::MAX),
+        }
     }
 }

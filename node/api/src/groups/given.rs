@@ -1,0 +1,53 @@
+//! Ids and addresses as requests about groups and notices give them.
+
+use raftpool_ledger::view::User;
+
+use crate::issuer::TokenIssuer;
+use crate::parameters::Kind;
+use crate::parameters::places::places;
+use crate::problem::{self, Problem};
+use crate::typed::{shorten, trimmed};
+
+places! {
+    /// One group.
+    OfGroup: String as u64 = id {
+        /// The group's id; where it is only read, 0 stands for the workers that are in none.
+        id: u64::form(),
+    }
+    /// One contact.
+    OfContact: String as u64 = id {
+        /// The contact's id.
+        id: u64::form(),
+    }
+}
+
+fn id(text: String) -> Result<u64, Problem> {
+    u64::read("id", &text)
+        .map_err(|wrong| Problem::new(problem::BAD_PATH, format!("an id {}", wrong.detail())))
+}
+
+/// An id within one account: above 0, and small enough for every reader of JSON.
+pub(crate) fn new_id(issuer: &dyn TokenIssuer) -> u64 {
+    crate::accounts::random_id(issuer) % (1 << 48) + 1
+}
+
+/// A field of the body that cannot be used.
+pub(crate) fn wrong(field: &str, why: impl std::fmt::Display) -> Problem {
+    Problem::new(problem::BAD_BODY, format!("{field}: {why}"))
+}
+
+/// An address of the account as the ledger spells it; empty, which there means "each", for none.
+pub(crate) fn address(user: &User, typed: Option<&str>) -> Result<String, Problem> {
+    let Some(typed) = typed.map(trimmed) else {
+        return Ok(String::new());
+    };
+    let mut followed = user.addresses.iter().map(|known| &known.miner);
+    let found = followed.find(|miner| miner.eq_ignore_ascii_case(typed));
+    found.cloned().ok_or_else(|| {
+        let typed = shorten(typed);
+        wrong(
+            "address",
+            format!("the account does not follow \"{typed}\""),
+        )
+    })
+}

@@ -1,0 +1,118 @@
+//! Pages of an account's workers, over all its addresses.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, User, UserWorker};
+
+use super::roster::{WORKERS_READ_MAX, addresses_of, group_of};
+use crate::dto::Page;
+use crate::dto::group::AccountWorker;
+use crate::dto::word::Words;
+use crate::dto::worker::{WorkerHealth, is_active};
+use crate::parameters::shared::ByName;
+use crate::parameters::{Address, takes};
+
+/// Workers that are read at once.
+const WORKERS_AT_ONCE: usize = 500;
+
+takes! {
+    /// Which of an account's workers.
+    WorkersWanted {
+        /// Only those of this group; 0: those of none.
+        group: Option<u64>,
+        /// Only those of this address.
+        address: Option<Address>,
+        /// Only those with this text in their name or private name, in any case.
+        search: Option<String>,
+        /// Only these; if not given, all that were not cleared away.
+        only: Option<Sort>,
+        ..page: ByName
+    }
+}
+
+/// Every worker is one of these.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sort {
+    Active,
+    Offline,
+    Cleared,
+}
+
+impl Words for Sort {
+    const NAME: &'static str = "WorkerSort";
+    const ABOUT: &'static str = "Whether a worker works, does not, or was cleared away.";
+
+    fn all() -> impl Iterator<Item = Self> {
+        [Self::Active, Self::Offline, Self::Cleared].into_iter()
+    }
+
+    fn word(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Offline => "offline",
+            Self::Cleared => "cleared",
+        }
+    }
+}
+
+impl WorkersWanted {
+    /// A page; a short or empty one has a next when too many workers were passed over.
+    pub(super) fn find(
+        &self,
+        view: &LedgerView<'_>,
+        user: &User,
+        now_ms: u64,
+    ) -> Result<Page<AccountWorker>, StateError> {
+        let now_ms = now_ms.max(view.time_ms()?);
+        let search = self
+            .search
+            .as_deref()
+            .map(|text| text.trim().to_lowercase());
+        let cursor = self.page.after.as_deref().unwrap_or_default();
+        let (first, behind) = cursor.split_once('/').unwrap_or((cursor, ""));
+        let (mut items, mut looked_at) = (Vec::new(), 0);
+        let mut last = (first, behind.to_owned());
+        let addresses = addresses_of(user, self.address.as_deref()).into_iter();
+        for address in addresses.filter(|address| *address >= first) {
+            let mut has_more = true;
+            while has_more {
+                let after = (last.0 == address).then_some(last.1.as_str());
+                let workers = view.user_workers(user, address, after, WORKERS_AT_ONCE)?;
+                has_more = workers.len() == WORKERS_AT_ONCE;
+                for seen in workers {
+                    let fits = self.fits(&seen, search.as_deref(), now_ms);
+                    if (fits && items.len() == self.page.limit) || looked_at == WORKERS_READ_MAX {
+                        return Ok(Page::up_to(items, Some(format!("{}/{}", last.0, last.1))));
+                    }
+                    looked_at += 1;
+                    last = (address, seen.worker.name.clone());
+                    if fits {
+                        items.push(AccountWorker {
+                            address: address.to_owned(),
+                            health: WorkerHealth::read(view, address, seen.worker, now_ms)?,
+                            private_name: seen.name,
+                            group: seen.group_id,
+                            is_placed: seen.is_placed,
+                            is_cleared: seen.is_cleared,
+                        });
+                    }
+                }
+            }
+        }
+        Ok(Page::up_to(items, None))
+    }
+
+    fn fits(&self, seen: &UserWorker, search: Option<&str>, now_ms: u64) -> bool {
+        let sort = match (
+            seen.is_cleared,
+            is_active(seen.worker.last_share_ms, now_ms),
+        ) {
+            (true, _) => Sort::Cleared,
+            (false, true) => Sort::Active,
+            (false, false) => Sort::Offline,
+        };
+        let mut names = seen.name.iter().chain([&seen.worker.name]);
+        self.only.map_or(!seen.is_cleared, |only| only == sort)
+            && self.group.is_none_or(|group| group == group_of(seen))
+            && search.is_none_or(|text| names.any(|name| name.to_lowercase().contains(text)))
+    }
+}

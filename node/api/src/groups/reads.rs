@@ -1,0 +1,173 @@
+//! The paths that show groups and workers; read-only links may ask for all of them.
+//!
+//! They read much, so none of them takes the turns that log-ins wait for.
+
+use axum::extract::State;
+use axum::response::Response;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, User};
+
+use super::given::{self, OfGroup};
+use super::listing::WorkersWanted;
+use super::roster::{Roster, UNGROUPED};
+use crate::accounts::Caller;
+use crate::app::App;
+use crate::dto::Page;
+use crate::dto::group::{AccountWorker, GroupEarnings, GroupSeries, Groups};
+use crate::parameters::places::Named;
+use crate::parameters::shared::Stretch;
+use crate::parameters::{Address, Asked, takes};
+use crate::private::not_kept;
+use crate::problem::Problem;
+use crate::reading::At;
+
+takes! {
+    /// Which workers are added up.
+    Within {
+        /// Only the workers of this address.
+        address: Option<Address>,
+    }
+}
+
+takes! {
+    /// A stretch of a group's series.
+    GroupsStretch {
+        /// Only the workers of this address.
+        address: Option<Address>,
+        ..stretch: Stretch
+    }
+}
+
+/// The account's groups, and how each is doing.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/groups",
+    tag = "groups",
+    params(Within),
+    responses((status = 200, description = "As of the index it names", body = At<Groups>)),
+    security(("account" = []))
+)]
+pub(super) async fn groups(
+    State(app): State<App>,
+    asked: Asked<Within>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (only, now_ms) = (asked.by.address, app.clock.now_ms());
+    check_followed(&caller, only.as_deref())?;
+    let found = app.reader.read(asked.min_index, move |view| {
+        let user = view.user(caller.user)?.unwrap_or_default();
+        Groups::read(view, &user, only.as_deref(), now_ms)
+    });
+    Ok(not_kept(found.await?))
+}
+
+/// A group's work over time.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/groups/{id}/series",
+    tag = "groups",
+    params(OfGroup, GroupsStretch),
+    responses((status = 200, description = "As of the index it names", body = At<GroupSeries>)),
+    security(("account" = []))
+)]
+pub(super) async fn group_series(
+    State(app): State<App>,
+    Named(group): Named<OfGroup>,
+    asked: Asked<GroupsStretch>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (only, query) = (asked.by.address, asked.by.stretch.query());
+    check_followed(&caller, only.as_deref())?;
+    let found = app.downloads.read(asked.min_index, move |view| {
+        about_group(view, caller.user, group, |user| {
+            let roster = Roster::read(view, user, only.as_deref())?;
+            GroupSeries::read(view, &roster, group, query)
+        })
+    });
+    Ok(not_kept(
+        found.await?.or_not_found(|| unknown_group(group))?,
+    ))
+}
+
+/// What a group has earned today and on the seven days before.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/groups/{id}/earnings",
+    tag = "groups",
+    params(OfGroup, Within),
+    responses((status = 200, description = "As of the index it names", body = At<GroupEarnings>)),
+    security(("account" = []))
+)]
+pub(super) async fn group_earnings(
+    State(app): State<App>,
+    Named(group): Named<OfGroup>,
+    asked: Asked<Within>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (only, now_ms) = (asked.by.address, app.clock.now_ms());
+    check_followed(&caller, only.as_deref())?;
+    let found = app.downloads.read(asked.min_index, move |view| {
+        about_group(view, caller.user, group, |user| {
+            let roster = Roster::read(view, user, only.as_deref())?;
+            GroupEarnings::read(view, &roster, group, now_ms)
+        })
+    });
+    Ok(not_kept(
+        found.await?.or_not_found(|| unknown_group(group))?,
+    ))
+}
+
+/// The workers of the account's addresses, by address and name.
+///
+/// A page may be short or empty and still have a next one.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/workers",
+    tag = "groups",
+    params(WorkersWanted),
+    responses((status = 200, description = "As of the index it names", body = At<Page<AccountWorker>>)),
+    security(("account" = []))
+)]
+pub(super) async fn account_workers(
+    State(app): State<App>,
+    asked: Asked<WorkersWanted>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (wanted, now_ms) = (asked.by, app.clock.now_ms());
+    check_followed(&caller, wanted.address.as_deref())?;
+    let group = wanted.group.unwrap_or(UNGROUPED);
+    let found = app.reader.read(asked.min_index, move |view| {
+        about_group(view, caller.user, group, |user| {
+            wanted.find(view, user, now_ms)
+        })
+    });
+    Ok(not_kept(
+        found.await?.or_not_found(|| unknown_group(group))?,
+    ))
+}
+
+pub(super) fn unknown_group(group: u64) -> String {
+    format!("the account has no group {group}")
+}
+
+/// What `query` finds; nothing when the account has no such group.
+fn about_group<T>(
+    view: &LedgerView<'_>,
+    user: u64,
+    group: u64,
+    query: impl FnOnce(&User) -> Result<T, StateError>,
+) -> Result<Option<T>, StateError> {
+    let is_known = group == UNGROUPED || view.groups(user)?.iter().any(|known| known.id == group);
+    let user = view.user(user)?.filter(|_| is_known);
+    user.as_ref().map(query).transpose()
+}
+
+fn check_followed(caller: &Caller, address: Option<&str>) -> Result<(), Problem> {
+    match given::address(&caller.record, address) {
+        Ok(_) => Ok(()),
+        Err(_) => Err(Problem::parameter(
+            "address",
+            "the account does not follow it",
+        )),
+    }
+}

@@ -1,0 +1,145 @@
+//! The workers of an account, read once and within a bound, and their sums by group.
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::Prefix;
+use raftpool_ledger::view::{LedgerView, User, UserWorker};
+
+use crate::dto::group::{Group, GroupFigures, GroupPrefix, Groups};
+use crate::dto::rejects;
+use crate::dto::worker::{WorkerCounts, is_active};
+use crate::number::time_ms;
+
+/// Most workers that one answer looks at. One address has fewer, so it can always be asked for.
+pub(super) const WORKERS_READ_MAX: usize = 25_000;
+
+/// Stands for the workers that are in no group.
+pub(super) const UNGROUPED: u64 = 0;
+
+/// Addresses, each with all of its workers.
+pub(super) struct Roster {
+    pub(super) addresses: Vec<(String, Vec<UserWorker>)>,
+    /// Whether no address was left out.
+    pub(super) is_complete: bool,
+}
+
+/// The addresses of an account in the order of their text, or the one that is asked for.
+pub(super) fn addresses_of<'a>(user: &'a User, only: Option<&str>) -> Vec<&'a str> {
+    let all = user.addresses.iter().map(|known| known.miner.as_str());
+    let is_wanted = |address: &&str| only.is_none_or(|only| only.eq_ignore_ascii_case(address));
+    let mut wanted: Vec<_> = all.filter(is_wanted).collect();
+    wanted.sort_unstable();
+    wanted
+}
+
+pub(super) fn group_of(worker: &UserWorker) -> u64 {
+    worker.group_id.unwrap_or(UNGROUPED)
+}
+
+impl Roster {
+    pub(super) fn read(
+        view: &LedgerView<'_>,
+        user: &User,
+        only: Option<&str>,
+    ) -> Result<Self, StateError> {
+        let (mut addresses, mut left, mut is_complete) = (Vec::new(), WORKERS_READ_MAX, true);
+        for address in addresses_of(user, only) {
+            let workers = view.user_workers(user, address, None, left + 1)?;
+            if workers.len() > left {
+                is_complete = false;
+                break;
+            }
+            left -= workers.len();
+            addresses.push((address.to_owned(), workers));
+        }
+        Ok(Self {
+            addresses,
+            is_complete,
+        })
+    }
+}
+
+impl Groups {
+    pub(super) fn read(
+        view: &LedgerView<'_>,
+        user: &User,
+        only: Option<&str>,
+        now_ms: u64,
+    ) -> Result<Self, StateError> {
+        let roster = Roster::read(view, user, only)?;
+        let now_ms = now_ms.max(view.time_ms()?);
+        let mut sums = BTreeMap::<u64, Sums>::new();
+        for worker in roster.addresses.iter().flat_map(|(_, workers)| workers) {
+            sums.entry(group_of(worker))
+                .or_default()
+                .add(worker, now_ms);
+        }
+        let mut figures = |id| GroupFigures::from(sums.remove(&id).unwrap_or_default());
+        let ungrouped = figures(UNGROUPED);
+        let items = view.groups(user.id)?.into_iter().map(|group| Group {
+            id: group.id,
+            name: group.name,
+            prefixes: group.prefixes.into_iter().map(Into::into).collect(),
+            figures: figures(group.id),
+        });
+        Ok(Self {
+            items: items.collect(),
+            ungrouped,
+            is_complete: roster.is_complete,
+        })
+    }
+}
+
+#[derive(Default)]
+struct Sums {
+    workers: WorkerCounts,
+    cleared: u64,
+    hashrate: u64,
+    shares: u64,
+    work: u128,
+    rejects: BTreeMap<i32, u64>,
+    last_share_ms: u64,
+}
+
+impl Sums {
+    fn add(&mut self, seen: &UserWorker, now_ms: u64) {
+        let worker = &seen.worker;
+        match (seen.is_cleared, is_active(worker.last_share_ms, now_ms)) {
+            (true, _) => self.cleared += 1,
+            (false, true) => self.workers.active += 1,
+            (false, false) => self.workers.offline += 1,
+        }
+        self.hashrate = self.hashrate.saturating_add(worker.hashrate);
+        self.shares = self.shares.saturating_add(worker.shares);
+        self.work = self.work.saturating_add(worker.work);
+        self.last_share_ms = self.last_share_ms.max(worker.last_share_ms);
+        for (reason, count) in &worker.rejects {
+            let sum = self.rejects.entry(*reason).or_default();
+            *sum = sum.saturating_add(*count);
+        }
+    }
+}
+
+impl From<Sums> for GroupFigures {
+    fn from(sums: Sums) -> Self {
+        Self {
+            workers: sums.workers,
+            cleared: sums.cleared,
+            hashrate: sums.hashrate,
+            shares: sums.shares,
+            work: sums.work.into(),
+            rejects: rejects(&sums.rejects),
+            last_share_at_ms: time_ms(sums.last_share_ms),
+        }
+    }
+}
+
+impl From<Prefix> for GroupPrefix {
+    fn from(prefix: Prefix) -> Self {
+        Self {
+            text: prefix.text,
+            address: Some(prefix.miner).filter(|miner| !miner.is_empty()),
+        }
+    }
+}

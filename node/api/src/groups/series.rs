@@ -1,0 +1,139 @@
+//! A group's work over time, added up from the series that the ledger keeps anyway: a share knows of
+//! no group.
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, SPANS_MAX, SeriesQuery, Span, UserWorker};
+
+use super::roster::{Roster, group_of};
+use crate::dto::group::GroupSeries;
+use crate::dto::series::Series;
+
+/// Most spans that one answer reads: a day in ten minutes of 2,000 workers, or in hours of 12,000.
+const SPANS_READ_MAX: usize = 300_000;
+
+/// Spans by when they begin.
+pub(super) type Spans = BTreeMap<u64, Span>;
+
+/// What a group has of one address.
+pub(super) struct Part<'a> {
+    pub(super) address: &'a str,
+    /// The members, or all the others where these are fewer.
+    workers: Vec<&'a str>,
+    /// Whether it is the address without `workers`, whose series is the sum of all of theirs.
+    is_rest: bool,
+    /// All the work that the members ever did.
+    pub(super) work: u128,
+}
+
+impl<'a> Part<'a> {
+    /// One for each address that has members.
+    pub(super) fn all(roster: &'a Roster, group: u64) -> Vec<Self> {
+        let addresses = roster.addresses.iter();
+        addresses
+            .filter_map(|(address, workers)| Self::of(address, workers, group))
+            .collect()
+    }
+
+    fn of(address: &'a str, workers: &'a [UserWorker], group: u64) -> Option<Self> {
+        let (members, others): (Vec<_>, Vec<_>) =
+            workers.iter().partition(|seen| group_of(seen) == group);
+        let works = members.iter().map(|seen| seen.worker.work);
+        let work = works.reduce(u128::saturating_add)?;
+        let is_rest = others.len() < members.len();
+        let fewer = if is_rest { others } else { members };
+        let names = fewer.into_iter().map(|seen| seen.worker.name.as_str());
+        Some(Self {
+            address,
+            workers: names.collect(),
+            is_rest,
+            work,
+        })
+    }
+
+    /// How many spans of each series may be read.
+    pub(super) fn spans_max(parts: &[Self]) -> u64 {
+        let series: usize = parts.iter().map(|part| part.workers.len() + 1).sum();
+        (SPANS_READ_MAX / series.max(1)).min(SPANS_MAX) as u64
+    }
+
+    /// Adds its work to `sums`.
+    pub(super) fn add_to(
+        &self,
+        sums: &mut Spans,
+        view: &LedgerView<'_>,
+        query: SeriesQuery,
+    ) -> Result<(), StateError> {
+        if self.is_rest {
+            let whole = view.miner_series(self.address, query)?;
+            book(sums, whole, u128::saturating_add);
+        }
+        let change = match self.is_rest {
+            true => u128::saturating_sub,
+            false => u128::saturating_add,
+        };
+        for worker in &self.workers {
+            book(
+                sums,
+                view.worker_series(self.address, worker, query)?,
+                change,
+            );
+        }
+        Ok(())
+    }
+}
+
+fn book(sums: &mut Spans, spans: Option<Vec<Span>>, change: fn(u128, u128) -> u128) {
+    let count =
+        |sum: u64, by: u64| u64::try_from(change(sum.into(), by.into())).unwrap_or(u64::MAX);
+    for span in spans.unwrap_or_default() {
+        let sum = sums.entry(span.start_ms).or_default();
+        sum.start_ms = span.start_ms;
+        sum.work = change(sum.work, span.work);
+        sum.shares = count(sum.shares, span.shares);
+        for (reason, refused) in span.rejects {
+            let sum = sum.rejects.entry(reason).or_default();
+            *sum = count(*sum, refused);
+        }
+    }
+}
+
+impl GroupSeries {
+    /// The newest spans of those asked for. Time is cut and never workers, so each span is exact.
+    pub(super) fn read(
+        view: &LedgerView<'_>,
+        roster: &Roster,
+        group: u64,
+        asked: SeriesQuery,
+    ) -> Result<Self, StateError> {
+        let parts = Part::all(roster, group);
+        let step_ms = asked.step.length_ms();
+        let end_ms = asked.before_ms.min(view.time_ms()?.saturating_add(1));
+        let first = end_ms
+            .div_ceil(step_ms)
+            .saturating_sub(Part::spans_max(&parts));
+        let since_ms = asked.since_ms.max(first * step_ms);
+        let older = SeriesQuery {
+            before_ms: since_ms,
+            ..asked
+        };
+        let (mut sums, mut has_older) = (Spans::new(), false);
+        for part in &parts {
+            part.add_to(&mut sums, view, SeriesQuery { since_ms, ..asked })?;
+            if !has_older && asked.since_ms < since_ms {
+                let spans = view.miner_series(part.address, older)?;
+                has_older = spans.is_some_and(|spans| !spans.is_empty());
+            }
+        }
+        sums.retain(|_, span| {
+            span.rejects.retain(|_, count| *count > 0);
+            span.shares > 0 || !span.rejects.is_empty()
+        });
+        Ok(Self {
+            series: Series::new(asked.step, sums.into_values().collect()),
+            next_before_ms: has_older.then_some(since_ms),
+            is_complete: roster.is_complete,
+        })
+    }
+}

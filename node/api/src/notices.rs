@@ -1,0 +1,65 @@
+//! The account's side of notices: where they go (`contacts`), which are wanted (`rules`) and when
+//! (`hours`), what became of them (`history`), and the link that stops them (`unsubscribe`).
+//!
+//! Notices themselves leave by the ledger's outbox. Only codes and tests are sent from here, by the
+//! [`Courier`], and only after the ledger has counted them, so that their bounds hold over all nodes.
+
+mod confirmation;
+mod contacts;
+mod courier;
+mod history;
+mod hours;
+mod receivers;
+mod rules;
+mod sending;
+mod unsubscribe;
+
+use axum::extract::DefaultBodyLimit;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, User};
+use serde_json::{Value, json};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::app::App;
+use crate::dto::notice::{Contact, Notice, NoticeSettings};
+
+pub use courier::{Courier, Letter, Receiver, Way};
+pub use unsubscribe::unsubscribe_url;
+
+/// Room for all the rules that an account can have.
+const BODY_BYTES_MAX: usize = 64 * 1_024;
+
+/// The paths, with what the document says of them.
+pub(crate) fn resources() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(contacts::contacts, contacts::add_contact))
+        .routes(routes!(contacts::change_contact, contacts::remove_contact))
+        .routes(routes!(contacts::send_contact_code))
+        .routes(routes!(contacts::confirm_contact))
+        .routes(routes!(contacts::test_contact))
+        .routes(routes!(history::notices))
+        .routes(routes!(rules::notice_settings))
+        .routes(routes!(rules::change_notice_rules))
+        .routes(routes!(hours::set_notice_hours))
+        .routes(routes!(
+            unsubscribe::unsubscribe_page,
+            unsubscribe::unsubscribe
+        ))
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+}
+
+/// All about an account's notices, for the export of its data; contacts are without their text.
+pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {
+    let contacts = view.notice_settings(user.id)?.contacts;
+    let contacts = contacts
+        .iter()
+        .filter_map(|known| Contact::new(known, None));
+    // The ledger bounds the notices of a day, and the days.
+    let history = view.user_notices(user.id, None, usize::MAX)?.into_iter();
+    Ok(json!({
+        "contacts": contacts.collect::<Vec<_>>(),
+        "settings": NoticeSettings::read(view, user)?,
+        "history": history.map(Notice::from).collect::<Vec<_>>(),
+    }))
+}

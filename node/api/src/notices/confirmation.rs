@@ -1,0 +1,94 @@
+//! The code that confirms a contact.
+//!
+//! It is typed into the account and is no link, so that neither a scanner of mails nor a stranger's
+//! careless click subscribes anybody. Its message holds nothing that the account has chosen.
+
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AddContact, ConfirmContact};
+use raftpool_ledger::notices::WRONG_CODES_MAX;
+use raftpool_ledger::view::Contact;
+use raftpool_secrets::Purpose;
+
+use super::Receiver;
+use super::receivers::fingerprint;
+use super::sending::send;
+use crate::accounts::{Caller, random_id};
+use crate::dto::notice::Sending;
+use crate::groups::given::wrong;
+use crate::problem::Problem;
+
+const CODE: Purpose = Purpose("contact code");
+const CODE_DIGITS: usize = 8;
+
+/// Stores a contact with a new code and then sends that; gives the log index too.
+pub(super) async fn ask(
+    caller: &Caller,
+    contact_id: u64,
+    receiver: Receiver,
+) -> Result<(u64, Sending), Problem> {
+    let desk = &caller.desk;
+    let number = random_id(&*desk.issuer) % 10_u64.pow(CODE_DIGITS as u32);
+    let code = format!("{number:0CODE_DIGITS$}");
+    let code_hash = desk
+        .keys()
+        .hash(CODE, &[&contact_id.to_be_bytes(), code.as_bytes()]);
+    let contact = AddContact {
+        contact_id,
+        channel: receiver.way.channel().into(),
+        sealed: desk.seal(
+            Purpose::CONTACT,
+            caller.user,
+            receiver.to_plain().as_bytes(),
+        ),
+        fingerprint: fingerprint(desk, &receiver),
+        code_hash: code_hash.to_vec(),
+        network_hash: desk.network_hash(caller.ip),
+        sms_per_day_max: desk.accounts.courier().sms_daily_max(),
+    };
+    let index = caller.change(Change::AddContact(contact)).await?;
+    let (first, second) = code.split_at(CODE_DIGITS / 2);
+    let text = format!(
+        "{first}-{second} is your code to get this pool's notices here. \
+         If you did not ask for it, do nothing."
+    );
+    let sending = send(desk, receiver, ("confirmation", "Your code"), text);
+    Ok((index, sending.await))
+}
+
+/// Has the ledger judge and count a code; from the index on, the contact says what came of it.
+pub(super) async fn try_code(
+    caller: &Caller,
+    contact: &Contact,
+    typed: &str,
+) -> Result<u64, Problem> {
+    let code: String = typed.chars().filter(char::is_ascii_digit).collect();
+    if code.len() != CODE_DIGITS {
+        return Err(wrong(
+            "code",
+            format!("has {CODE_DIGITS} digits, not {}", code.len()),
+        ));
+    }
+    let keys = caller.desk.keys();
+    let parts: [&[u8]; 2] = [&contact.id.to_be_bytes(), code.as_bytes()];
+    // The node that made the code may have had another key first.
+    let code_hash = match keys.is_hash(CODE, &parts, &contact.code_hash) {
+        true => contact.code_hash.clone(),
+        false => keys.hash(CODE, &parts).to_vec(),
+    };
+    let confirm = ConfirmContact {
+        user_id: caller.user,
+        contact_id: contact.id,
+        code_hash,
+        ..ConfirmContact::default()
+    };
+    caller.desk.propose(Body::ConfirmContact(confirm)).await
+}
+
+pub(super) fn wrong_code(contact: &Contact) -> Problem {
+    let next = match WRONG_CODES_MAX.saturating_sub(contact.wrong_codes) {
+        0 => "ask for a new one".into(),
+        left => format!("tries left: {left}"),
+    };
+    wrong("code", format!("is not the one that was sent last; {next}"))
+}

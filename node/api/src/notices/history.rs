@@ -1,0 +1,64 @@
+//! An account's rows of the outbox, with what became of each.
+
+use axum::response::Response;
+use raftpool_ledger::view;
+
+use crate::accounts::Caller;
+use crate::dto::PageBack;
+use crate::dto::notice::{Notice, NoticeState, NoticeSubject, Way};
+use crate::parameters::Asked;
+use crate::parameters::shared::BackInTime;
+use crate::private::not_kept;
+use crate::problem::Problem;
+use crate::reading::At;
+
+/// The account's notices of the last week, the newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/notices",
+    tag = "notices",
+    params(BackInTime),
+    responses((status = 200, description = "As of the index it names", body = At<PageBack<Notice>>)),
+    security(("account" = []))
+)]
+pub(super) async fn notices(asked: Asked<BackInTime>, caller: Caller) -> Result<Response, Problem> {
+    caller.no_link()?;
+    let (user, BackInTime { before, limit }) = (caller.user, asked.by);
+    let found = caller.desk.reader.read(asked.min_index, move |view| {
+        let rows = view.user_notices(user, before, limit + 1)?;
+        Ok(PageBack::new(rows, limit, |row| row.id, Notice::from))
+    });
+    Ok(not_kept(found.await?))
+}
+
+impl From<view::Notice> for Notice {
+    fn from(row: view::Notice) -> Self {
+        let said = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        let subjects = row.facts.iter().map(|fact| NoticeSubject {
+            address: said(&fact.miner),
+            worker: fact.worker.clone(),
+            name: said(&fact.name),
+            text: said(&fact.text),
+        });
+        Self {
+            id: row.id,
+            kind: row.kind().into(),
+            contact: row.contact_id,
+            way: Way::of(row.channel()),
+            subjects: subjects.collect(),
+            more: row.more,
+            amount_atomic: (row.amount_atomic > 0).then(|| row.amount_atomic.into()),
+            state: match row.state() {
+                view::NoticeState::Waiting => NoticeState::Waiting,
+                view::NoticeState::Sent => NoticeState::Sent,
+                view::NoticeState::Failed => NoticeState::Failed,
+                view::NoticeState::Unknown => NoticeState::Unknown,
+                view::NoticeState::Dropped => NoticeState::Dropped,
+            },
+            words: said(&row.detail),
+            tries: row.tries,
+            raised_at_ms: row.raised_at_ms,
+            due_at_ms: (row.state() == view::NoticeState::Waiting).then_some(row.due_at_ms),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Contacts in clear text: as they are typed, opened, counted and shown.
+
+use axum::http::Uri;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use raftpool_ledger::view::Contact;
+use raftpool_secrets::Purpose;
+
+use super::{Receiver, Way};
+use crate::accounts::Desk;
+use crate::dto::notice::AddContact;
+use crate::groups::given::wrong;
+use crate::problem::{self, Problem};
+use crate::typed::trimmed;
+
+/// Longest receiver, and longest token.
+const TEXT_BYTES_MAX: usize = 1_024;
+
+/// Characters at the end of a URL by which people tell theirs apart.
+const ENDING_CHARS: usize = 4;
+
+/// A new receiver; a webhook gets its secret, in the form of Standard Webhooks.
+pub(super) fn of_typed(desk: &Desk, given: AddContact) -> Result<Receiver, Problem> {
+    let (courier, way) = (desk.accounts.courier(), given.way);
+    if !courier.ways().contains(&way) {
+        return Err(wrong("way", "this pool does not offer it"));
+    }
+    let typed = trimmed(&given.to);
+    if typed.len() > TEXT_BYTES_MAX || typed.contains(char::is_control) {
+        return Err(wrong(
+            "to",
+            format!("must be one line of {TEXT_BYTES_MAX} bytes at most"),
+        ));
+    }
+    let to = courier.check(way, typed).map_err(|why| wrong("to", why))?;
+    let token = given.token.as_deref().map(trimmed);
+    let secret = match (way, token.filter(|token| !token.is_empty())) {
+        (Way::Webhook, None) => Some(format!("whsec_{}", STANDARD.encode(desk.issuer.random()))),
+        (_, None) => None,
+        (Way::Ntfy, Some(token)) if is_token(token) => Some(token.to_owned()),
+        (Way::Ntfy, Some(_)) => return Err(wrong("token", "must be one word, such as tk_…")),
+        (_, Some(_)) => return Err(wrong("token", "only ntfy takes one")),
+    };
+    Ok(Receiver { way, to, secret })
+}
+
+fn is_token(text: &str) -> bool {
+    text.len() <= TEXT_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+pub(super) fn opened(desk: &Desk, user: u64, contact: &Contact) -> Result<Receiver, Problem> {
+    let unknown = || {
+        Problem::new(
+            problem::REFUSED,
+            "this node does not know the contact's way",
+        )
+    };
+    let way = Way::of(contact.channel()).ok_or_else(unknown)?;
+    let plain = desk.open(Purpose::CONTACT, user, &contact.sealed)?;
+    Ok(Receiver::of_plain(way, &plain))
+}
+
+/// What the ledger counts a receiver's codes by. The spellings of a mailbox that providers deliver
+/// to one person count as one, or a stranger would have as many as he likes.
+pub(super) fn fingerprint(desk: &Desk, receiver: &Receiver) -> Vec<u8> {
+    let to = receiver.to.to_lowercase();
+    let person = match (receiver.way, to.rsplit_once('@')) {
+        (Way::Mail, Some((name, domain))) => {
+            let name = name.split('+').next().unwrap_or(name);
+            match domain.trim_end_matches('.') {
+                "gmail.com" | "googlemail.com" => format!("{}@gmail.com", name.replace('.', "")),
+                domain => format!("{name}@{domain}"),
+            }
+        }
+        _ => to,
+    };
+    desk.keys()
+        .hash(Purpose::CONTACT, &[person.as_bytes()])
+        .to_vec()
+}
+
+/// Whoever knows a URL can write to it, and with ntfy read it: it is never shown whole.
+pub(super) fn shown(receiver: &Receiver) -> String {
+    if matches!(receiver.way, Way::Mail | Way::Sms | Way::Telegram) {
+        return receiver.to.clone();
+    }
+    let url = receiver.to.parse::<Uri>().unwrap_or_default();
+    let path = url.path();
+    let ending = path.get(path.len() - ENDING_CHARS.min(path.len() / 2)..);
+    format!(
+        "{}/…{}",
+        url.host().unwrap_or_default(),
+        ending.unwrap_or_default()
+    )
+}

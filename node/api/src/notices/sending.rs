@@ -1,0 +1,45 @@
+//! Sends a message while somebody waits for the answer.
+
+use std::time::Duration;
+
+use raftpool_ledger::text;
+
+use super::{Letter, Receiver};
+use crate::accounts::Desk;
+use crate::dto::notice::{Sending, SendingResult};
+
+/// Most characters of a server's words.
+const WORDS_CHARS_MAX: usize = 500;
+
+/// Short enough for the request to be answered: a webhook's secret is in that answer alone.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+/// The message was counted, so a slow server gets it even when the request is over.
+pub(super) async fn send(
+    desk: &Desk,
+    receiver: Receiver,
+    (kind, title): (&'static str, &str),
+    text: String,
+) -> Sending {
+    let random = desk.issuer.random();
+    let site = desk
+        .accounts
+        .site_url()
+        .map(|url| url.trim_end_matches('/'));
+    let letter = Letter {
+        id: std::array::from_fn(|place| random[place]),
+        kind,
+        title: title.into(),
+        text,
+        link: site.map(|url| format!("{url}/account/notices")),
+    };
+    let accounts = desk.accounts.clone();
+    let sending = tokio::spawn(async move { accounts.courier().send(receiver, letter).await });
+    let (result, words) = match tokio::time::timeout(PATIENCE, sending).await {
+        Ok(Ok(Ok(()))) => (SendingResult::Sent, None),
+        Ok(Ok(Err(words))) => (SendingResult::Failed, Some(words)),
+        Ok(Err(_)) | Err(_) => (SendingResult::Unknown, None),
+    };
+    let words = words.map(|words| text::shown(&words).chars().take(WORDS_CHARS_MAX).collect());
+    Sending { result, words }
+}

@@ -1,0 +1,116 @@
+//! The link in every mail that stops notices with one click (RFC 8058).
+//!
+//! The mail's provider posts to it, without a cookie. Scanners follow links, so a GET only leads to
+//! a page with a button.
+
+use axum::body::Bytes;
+use axum::extract::rejection::BytesRejection;
+use axum::response::{Redirect, Response};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use raftpool_ledger::command::Unsubscribe;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::view::ContactState;
+use raftpool_secrets::{Keyring, Purpose};
+
+use crate::accounts::Desk;
+use crate::parameters::places::{Named, places};
+use crate::parameters::{Asked, text_like};
+use crate::private::done;
+use crate::problem::{self, Problem};
+
+const UNSUBSCRIBE: Purpose = Purpose("unsubscribe");
+
+/// The ids of account and contact, and as many bytes of their keyed hash.
+type Token = [u8; 2 * IDS_BYTES];
+const IDS_BYTES: usize = 16;
+
+places! {
+    /// The token of a link.
+    OfLink: String as Token = token {
+        /// As the link in a mail has it.
+        token: text_like("^[0-9A-Za-z_-]{42}[AEIMQUYcgkosw048]$", None),
+    }
+}
+
+/// The link for one contact of an account. It can switch that off and nothing else, and is good as
+/// long as the key is in the file.
+pub fn unsubscribe_url(keys: &Keyring, site_url: &str, user: u64, contact: u64) -> String {
+    let ids = [user.to_be_bytes(), contact.to_be_bytes()].concat();
+    let hash = keys.hash(UNSUBSCRIBE, &[&ids]);
+    let token = URL_SAFE_NO_PAD.encode([&ids[..], &hash[..IDS_BYTES]].concat());
+    format!(
+        "{}/api/v1/account/unsubscribe/{token}",
+        site_url.trim_end_matches('/')
+    )
+}
+
+/// Leads to the page that asks whether to stop the notices, and changes nothing.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/unsubscribe/{token}",
+    tag = "notices",
+    params(OfLink),
+    responses((status = 303, description = "The page is at `Location`"))
+)]
+pub(super) async fn unsubscribe_page(
+    Named(token): Named<OfLink>,
+    _: Asked,
+    desk: Desk,
+) -> Result<Redirect, Problem> {
+    ids_of(desk.keys(), &token)?;
+    let token = URL_SAFE_NO_PAD.encode(token);
+    Ok(Redirect::to(&format!("/account/unsubscribe#{token}")))
+}
+
+/// Switches the contact of a link off, without a log-in (RFC 8058). A body is not looked at.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/unsubscribe/{token}",
+    tag = "notices",
+    params(OfLink),
+    responses((status = 204, description = "The contact gets no notices"))
+)]
+pub(super) async fn unsubscribe(
+    Named(token): Named<OfLink>,
+    _: Asked,
+    desk: Desk,
+    _: Unread,
+) -> Result<Response, Problem> {
+    let (user_id, contact_id) = ids_of(desk.keys(), &token)?;
+    desk.confirm().await?;
+    let is_on = desk.reader.read(None, move |view| {
+        let mut contacts = view.notice_settings(user_id)?.contacts.into_iter();
+        Ok(contacts.any(|contact| contact.id == contact_id && contact.state() == ContactState::On))
+    });
+    let is_on = is_on.await?;
+    if !is_on.value {
+        return Ok(done(is_on.index));
+    }
+    let unsubscribe = Unsubscribe {
+        user_id,
+        contact_id,
+    };
+    Ok(done(desk.propose(Body::Unsubscribe(unsubscribe)).await?))
+}
+
+/// A body that is taken off the connection, so that its sender gets the answer.
+type Unread = Result<Bytes, BytesRejection>;
+
+fn token(text: String) -> Result<Token, Problem> {
+    let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
+    let detail = "the link is not whole; copy all of it from the mail";
+    bytes
+        .try_into()
+        .map_err(|_| Problem::new(problem::BAD_PATH, detail))
+}
+
+fn ids_of(keys: &Keyring, token: &Token) -> Result<(u64, u64), Problem> {
+    let (ids, hash) = token.split_at(IDS_BYTES);
+    if !keys.is_hash(UNSUBSCRIBE, &[ids], hash) {
+        let detail = "this pool does not know the link; log in and switch the contact off there";
+        return Err(Problem::new(problem::NOT_FOUND, detail));
+    }
+    let id = |from: usize| u64::from_be_bytes(std::array::from_fn(|place| ids[from + place]));
+    Ok((id(0), id(8)))
+}

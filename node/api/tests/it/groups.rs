@@ -1,0 +1,269 @@
+//! Groups and private names of workers, over HTTP.
+
+mod figures;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BatchId, CreditShares, Share};
+use raftpool_ledger::testing::sample_share;
+use raftpool_ledger::{Clock, Outcome, compose};
+use serde_json::{Value, json};
+
+use crate::browser::Browser;
+use crate::support::{ALICE, BOB, NETWORK_DIFFICULTY, TestPool};
+
+const GROUPS: &str = "/api/v1/account/groups";
+const WORKERS: &str = "/api/v1/account/workers";
+pub const HOUR_MS: u64 = 3_600_000;
+
+/// An account that follows two addresses, with the workers `attic`, `garage` and `rig`.
+pub async fn farm() -> Result<(TestPool, Browser)> {
+    let pool = TestPool::with_accounts().await?;
+    let farm = pool.register("farm").await?;
+    farm.follow(ALICE).await?;
+    farm.follow(BOB).await?;
+    Ok((pool, farm))
+}
+
+pub async fn make(who: &Browser, name: &str, prefixes: &[&str]) -> Result<u64> {
+    let prefixes: Vec<_> = prefixes
+        .iter()
+        .map(|text| json!({ "text": text }))
+        .collect();
+    let group = json!({ "name": name, "prefixes": prefixes });
+    let made = who.post(GROUPS, group).await?.expect(201)?;
+    made["id"].as_u64().context("no id")
+}
+
+/// Proposes at the time of the pool's clock.
+pub fn propose(pool: &TestPool, body: Body) -> Result<()> {
+    let command = compose("test", pool.clock.now_ms(), body);
+    let outcome = pool.cluster.propose_now(command)?.outcome;
+    ensure!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+    Ok(())
+}
+
+/// One field of every row of a list.
+pub fn column(list: &Value, field: &str) -> Value {
+    let rows = list.as_array().into_iter().flatten();
+    rows.map(|row| row[field].clone()).collect()
+}
+
+fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
+    Share {
+        worker: worker.into(),
+        ..sample_share(miner, difficulty, NETWORK_DIFFICULTY)
+    }
+}
+
+/// A share of each worker.
+fn work(pool: &TestPool, miner: &str, workers: &[impl AsRef<str>], difficulty: u64) -> Result<()> {
+    for some in workers.chunks(1_000) {
+        let shares = some
+            .iter()
+            .map(|name| share(miner, name.as_ref(), difficulty));
+        let batch = BatchId {
+            node_id: 2,
+            epoch: 1,
+            sequence: pool.cluster.proposal_count() as u64,
+        };
+        let credit = CreditShares {
+            batch: Some(batch),
+            shares: shares.collect(),
+            workers: Vec::new(),
+        };
+        propose(pool, Body::CreditShares(credit))?;
+    }
+    Ok(())
+}
+
+async fn listed(who: &Browser, query: &str) -> Result<Value> {
+    let page = who.get(&format!("{WORKERS}?{query}")).await?.expect(200)?;
+    Ok(column(&page["items"], "name"))
+}
+
+async fn members(who: &Browser, group: u64) -> Result<Value> {
+    listed(who, &format!("group={group}")).await
+}
+
+async fn change(who: &Browser, workers: &[(&str, &str)], mut change: Value) -> Result<u16> {
+    let named = |(address, worker): &(&str, &str)| json!({ "address": address, "worker": worker });
+    change["workers"] = workers.iter().map(named).collect();
+    Ok(who.patch(WORKERS, change).await?.status)
+}
+
+#[tokio::test]
+async fn a_token_makes_fills_renames_and_deletes_a_group_over_two_addresses() -> Result<()> {
+    let (_pool, farm) = farm().await?;
+    let program = farm.token(false).await?;
+    let id = make(&program, " North ", &["new-"]).await?;
+    assert!(id < 1 << 53, "JavaScript would round {id}");
+    let both = [(ALICE, "attic"), (" XET:BOB ", "rig")];
+    assert_eq!(change(&program, &both, json!({ "group": id })).await?, 204);
+    assert_eq!(members(&program, id).await?, json!(["attic", "rig"]));
+    assert_eq!(members(&program, 0).await?, json!(["garage"]));
+
+    let path = format!("{GROUPS}/{id}");
+    program
+        .patch(&path, json!({ "name": "<b>Süd</b>" }))
+        .await?
+        .expect(204)?;
+    let groups = farm.get(GROUPS).await?.expect(200)?;
+    assert_eq!(groups["items"][0]["name"], "<b>Süd</b>");
+    assert_eq!(groups["items"][0]["prefixes"][0]["text"], "new-");
+
+    program.delete(&path).await?.expect(204)?;
+    program.delete(&path).await?.expect(404)?;
+    assert_eq!(members(&farm, 0).await?, json!(["attic", "garage", "rig"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_longest_prefix_takes_new_workers_unless_they_were_placed_by_hand() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let racks = make(&farm, "Racks", &[" RACK* "]).await?;
+    let second = make(&farm, "Second", &["rack2-"]).await?;
+    work(&pool, ALICE, &["rack1-a", "Rack2-a"], 10)?;
+    work(&pool, BOB, &["rack2-b"], 10)?;
+    assert_eq!(members(&farm, racks).await?, json!(["rack1-a"]));
+    assert_eq!(members(&farm, second).await?, json!(["Rack2-a", "rack2-b"]));
+
+    change(&farm, &[(BOB, "rack2-b")], json!({ "group": 0 })).await?;
+    assert_eq!(members(&farm, second).await?, json!(["Rack2-a"]));
+    change(&farm, &[(BOB, "rack2-b")], json!({ "by_prefix": true })).await?;
+    assert_eq!(members(&farm, second).await?, json!(["Rack2-a", "rack2-b"]));
+
+    let whole = json!({ "prefixes": [{ "text": "*", "address": BOB }] });
+    farm.patch(&format!("{GROUPS}/{racks}"), whole)
+        .await?
+        .expect(204)?;
+    assert_eq!(members(&farm, racks).await?, json!(["rig"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_else() -> Result<()>
+{
+    let (pool, farm) = farm().await?;
+    let id = make(&farm, "North", &["attic"]).await?;
+    let attic = [(ALICE, "attic")];
+    change(&farm, &attic, json!({ "private_name": "Über Oma" })).await?;
+    let (link, other) = (farm.link().await?, pool.register("other").await?);
+    other.follow(ALICE).await?;
+    let group = format!("{GROUPS}/{id}");
+    for path in [
+        format!("{group}/series"),
+        format!("{group}/earnings"),
+        format!("{WORKERS}?group={id}"),
+    ] {
+        let read = link.get(&path).await?;
+        assert!(read.headers["cache-control"].to_str()?.contains("no-store"));
+        read.expect(200)?;
+        other.get(&path).await?.expect(404)?;
+        pool.problem(&path, 401).await?;
+    }
+    assert_eq!(listed(&link, "search=über").await?, json!(["attic"]));
+    assert_eq!(listed(&other, "search=über").await?, json!([]));
+    let public = pool
+        .json(&format!("/api/v1/miners/{ALICE}/workers"))
+        .await?;
+    assert!(!public.to_string().contains("Oma"));
+    let export = farm
+        .get("/api/v1/account/export")
+        .await?
+        .expect(200)?
+        .to_string();
+    assert!(export.contains("Oma") && export.contains("North"));
+
+    link.delete(&group).await?.expect(403)?;
+    other.delete(&group).await?.expect(404)?;
+    assert_eq!(change(&link, &attic, json!({ "group": 0 })).await?, 403);
+    assert_eq!(change(&other, &attic, json!({ "group": id })).await?, 404);
+    Ok(())
+}
+
+#[tokio::test]
+async fn old_machines_are_cleared_away_at_once_and_back_with_their_next_share() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    pool.clock.advance(2 * HOUR_MS);
+    work(&pool, ALICE, &["garage"], 10)?;
+    assert_eq!(
+        listed(&farm, "only=offline").await?,
+        json!(["attic", "rig"])
+    );
+    let before = farm.get(GROUPS).await?.expect(200)?;
+    let old = json!({ "silent_since_ms": pool.clock.now_ms() - HOUR_MS });
+    farm.put(&format!("{WORKERS}/cleared"), old)
+        .await?
+        .expect(204)?;
+    assert_eq!(listed(&farm, "").await?, json!(["garage"]));
+    let after = &farm.get(GROUPS).await?.expect(200)?["ungrouped"];
+    assert_eq!(after["workers"], json!({ "active": 1, "offline": 0 }));
+    assert_eq!(after["cleared"], 2);
+    assert_eq!(after["work"], before["ungrouped"]["work"]);
+
+    work(&pool, BOB, &["rig"], 10)?;
+    assert_eq!(listed(&farm, "only=cleared").await?, json!(["attic"]));
+    change(&farm, &[(ALICE, "attic")], json!({ "is_cleared": false })).await?;
+    assert_eq!(listed(&farm, "").await?, json!(["attic", "garage", "rig"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn pages_have_every_worker_of_every_address_once() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    work(&pool, BOB, &["", "attic"], 10)?;
+    let mut query = String::new();
+    for name in ["attic", "garage", "", "attic", "rig"] {
+        let page = farm
+            .get(&format!("{WORKERS}?limit=1{query}"))
+            .await?
+            .expect(200)?;
+        assert_eq!(column(&page["items"], "name"), json!([name]));
+        assert_eq!(page["next_after"].is_null(), name == "rig");
+        query = format!("&after={}", page["next_after"].as_str().unwrap_or(""));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_cannot_be_used_is_refused_with_its_cause_and_stays_out_of_the_log() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = make(&farm, "North", &["n-"]).await?;
+    let proposals = pool.cluster.proposal_count();
+    let with = |prefix| json!({ "name": "South", "prefixes": [prefix] });
+    for (group, status, cause) in [
+        (json!({ "name": " " }), 400, "name: "),
+        (json!({ "name": "two\nlines" }), 400, "one line"),
+        (json!({ "name": "ü".repeat(33) }), 400, "66 bytes"),
+        (json!({ "name": "NORTH" }), 409, "name"),
+        (with(json!({ "text": "N-" })), 409, "prefix"),
+        (with(json!({ "text": "*-gpu" })), 400, "no worker's name"),
+        (
+            with(json!({ "text": "s", "address": "xet:x" })),
+            400,
+            "follow",
+        ),
+    ] {
+        let problem = farm.post(GROUPS, group).await?.expect(status)?;
+        assert!(problem["detail"].to_string().contains(cause), "{problem}");
+    }
+    let (rig, into) = ((BOB, "rig"), json!({ "group": id }));
+    for (workers, asked, status) in [
+        (vec![], into.clone(), 400),
+        (vec![rig; 1_001], into.clone(), 400),
+        (vec![rig, (BOB, "typo")], into, 409),
+        (vec![rig], json!({}), 400),
+        (vec![rig], json!({ "group": id, "by_prefix": true }), 400),
+    ] {
+        assert_eq!(change(&farm, &workers, asked).await?, status);
+    }
+    farm.get(&format!("{GROUPS}?address=xet:x"))
+        .await?
+        .expect(400)?;
+    farm.get(&format!("{GROUPS}/North/series"))
+        .await?
+        .expect(400)?;
+    assert_eq!(pool.cluster.proposal_count(), proposals);
+    Ok(())
+}

@@ -1,0 +1,220 @@
+//! Contacts: nobody gets what he has not asked for.
+
+use anyhow::{Context, Result};
+use raftpool_api::notices::unsubscribe_url;
+use raftpool_ledger::notices::WRONG_CODES_MAX;
+use raftpool_ledger::view::LedgerView;
+use raftpool_secrets::Purpose;
+use reqwest::redirect::Policy;
+use serde_json::{Value, json};
+
+use super::{CONTACTS, NOTICES, add, added, confirm, confirmed, farms_id, miss, silence};
+use crate::browser::{Browser, Reply};
+use crate::groups::{HOUR_MS, column, farm};
+use crate::support::{BOB, keys};
+
+async fn send(who: &Browser, id: u64, what: &str) -> Result<Reply> {
+    who.post(&format!("{CONTACTS}/{id}/{what}"), Value::Null)
+        .await
+}
+
+async fn listed(who: &Browser, field: &str) -> Result<Value> {
+    Ok(column(
+        &who.get(CONTACTS).await?.expect(200)?["items"],
+        field,
+    ))
+}
+
+#[tokio::test]
+async fn a_contact_gets_nothing_but_its_code_until_that_is_given_back() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = added(&farm, "mail", " a@example.org\n").await?;
+    let path = format!("{CONTACTS}/{id}");
+    send(&farm, id, "test").await?.expect(409)?;
+    assert!(farm.patch(&path, json!({ "is_on": true })).await?.status >= 400);
+    confirm(&farm, id, "0000-0000").await?.expect(400)?;
+    miss(&pool, BOB, "rig", 0)?;
+    assert_eq!(silence(&farm).await?, Value::Null);
+    let sent = pool.courier.sent();
+    assert_eq!((sent.len(), sent[0].0.to.as_str()), (1, "a@example.org"));
+    assert!(
+        !sent[0].1.text.contains("farm"),
+        "a stranger chooses the name"
+    );
+
+    let typed = pool.courier.last_code()?.replace('-', " ");
+    confirm(&farm, id, &typed).await?.expect(204)?;
+    confirm(&farm, id, &typed).await?.expect(204)?;
+    assert_eq!(
+        send(&farm, id, "test").await?.expect(200)?["result"],
+        "sent"
+    );
+    miss(&pool, BOB, "rig", 0)?;
+    assert_eq!(silence(&farm).await?["contact"], id);
+    farm.delete(&path).await?.expect(204)?;
+    assert_eq!(listed(&farm, "id").await?, json!([]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_code_ends_after_a_few_guesses_with_the_next_one_and_after_a_day() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = added(&farm, "mail", "a@example.org").await?;
+    let first = pool.courier.last_code()?;
+    for _ in 0..WRONG_CODES_MAX {
+        confirm(&farm, id, "00000000").await?.expect(400)?;
+    }
+    confirm(&farm, id, &first).await?.expect(409)?;
+    send(&farm, id, "code").await?.expect(200)?;
+    confirm(&farm, id, &first).await?.expect(400)?;
+    confirm(&farm, id, &pool.courier.last_code()?)
+        .await?
+        .expect(204)?;
+
+    let late = added(&farm, "mail", "b@example.org").await?;
+    pool.clock.advance(25 * HOUR_MS);
+    confirm(&farm, late, &pool.courier.last_code()?)
+        .await?
+        .expect(409)?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_mailbox_gets_three_codes_a_day_whoever_asks_and_however_it_is_spelled() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let other = pool.register("other").await?;
+    let id = added(&farm, "mail", "a@example.org").await?;
+    send(&farm, id, "code").await?.expect(200)?;
+    farm.delete(&format!("{CONTACTS}/{id}"))
+        .await?
+        .expect(204)?;
+    added(&other, "mail", "A+1@example.org").await?;
+    let proposals = pool.cluster.proposal_count();
+    add(&farm, "mail", "a+2@EXAMPLE.org").await?.expect(429)?;
+    assert_eq!(pool.courier.sent().len(), 3);
+    assert_eq!(pool.cluster.proposal_count(), proposals);
+    added(&farm, "mail", "b@example.org").await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_test_shows_the_servers_own_words_and_counts_against_the_sms_of_the_day() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let full = confirmed(&pool, &farm, "mail", "full@example.org").await?;
+    let refused = json!({ "result": "failed", "words": "552 5.2.2 mailbox full" });
+    assert_eq!(send(&farm, full, "test").await?.expect(200)?, refused);
+    let phone = confirmed(&pool, &farm, "sms", "+12025550123").await?;
+    send(&farm, phone, "test").await?.expect(200)?;
+    send(&farm, phone, "test").await?.expect(429)?;
+    add(&farm, "sms", "+12025550124").await?.expect(429)?;
+    assert_eq!(pool.courier.sent().len(), 4);
+    Ok(())
+}
+
+#[tokio::test]
+async fn contacts_are_sealed_and_their_urls_and_secrets_are_never_shown_again() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let url = "https://example.org/hidden-hook";
+    let hook = add(&farm, "webhook", url).await?.expect(201)?;
+    let secret = hook["secret"].as_str().context("no secret")?;
+    let ntfy = json!({ "way": "ntfy", "to": "https://example.net/hidden-rigs", "token": "tk_1" });
+    assert!(farm.post(CONTACTS, ntfy).await?.expect(201)?["secret"].is_null());
+    confirmed(&pool, &farm, "mail", "a@example.org").await?;
+    let sent = pool.courier.sent();
+    let secrets: Vec<_> = sent.iter().map(|(to, _)| to.secret.as_deref()).collect();
+    assert_eq!(secrets, [Some(secret), Some("tk_1"), None]);
+    let shown = json!(["example.org/…hook", "example.net/…rigs", "a@example.org"]);
+    assert_eq!(listed(&farm, "to").await?, shown);
+    let export = farm
+        .get("/api/v1/account/export")
+        .await?
+        .expect(200)?
+        .to_string();
+    assert!(
+        export.contains("webhook") && !export.contains("example."),
+        "{export}"
+    );
+
+    let user = farms_id(&pool)?;
+    let stored = LedgerView::new(&pool.cluster.state()).notice_settings(user)?;
+    let sealed = &stored.contacts[0].sealed;
+    assert!(!String::from_utf8_lossy(sealed).contains("example"));
+    let opened = keys().open(Purpose::CONTACT, &user.to_be_bytes(), sealed)?;
+    assert_eq!(opened, format!("{url}\n{secret}").as_bytes());
+    Ok(())
+}
+
+#[tokio::test]
+async fn contacts_are_for_the_accounts_session_and_a_new_one_needs_a_recent_proof() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = confirmed(&pool, &farm, "mail", "a@example.org").await?;
+    let (token, link) = (farm.token(false).await?, farm.link().await?);
+    for who in [&token, &link] {
+        who.get(CONTACTS).await?.expect(403)?;
+        send(who, id, "test").await?.expect(403)?;
+        add(who, "mail", "b@example.org").await?.expect(403)?;
+    }
+    for path in [NOTICES, &format!("{NOTICES}/settings")] {
+        token.get(path).await?.expect(200)?;
+        link.get(path).await?.expect(403)?;
+    }
+    send(&pool.register("other").await?, id, "test")
+        .await?
+        .expect(404)?;
+    for (way, to, cause) in [
+        ("mail", "example.org", "has an @"),
+        ("mail", "b@example.org\nc@example.org", "one line"),
+        ("discord", "https://example.org/x", "does not offer"),
+    ] {
+        let problem = add(&farm, way, to).await?.expect(400)?;
+        assert!(problem["detail"].to_string().contains(cause), "{problem}");
+    }
+    pool.clock.advance(HOUR_MS);
+    assert_eq!(
+        add(&farm, "mail", "b@example.org").await?.code(),
+        "step_up_required"
+    );
+    assert_eq!(pool.courier.sent().len(), 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_click_stops_one_contact_and_a_get_or_a_forged_link_changes_nothing() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = confirmed(&pool, &farm, "mail", "a@example.org").await?;
+    let second = confirmed(&pool, &farm, "mail", "b@example.org").await?;
+    let user = farms_id(&pool)?;
+    let [url, other] = [id, second].map(|id| unsubscribe_url(&keys(), &pool.url("/"), user, id));
+    let provider = reqwest::Client::builder()
+        .redirect(Policy::none())
+        .build()?;
+    let click = |url: &str| {
+        let post = provider.post(url).body("List-Unsubscribe=One-Click");
+        let post = post.header("content-type", "application/x-www-form-urlencoded");
+        post.header("sec-fetch-site", "cross-site").send()
+    };
+    let proposals = pool.cluster.proposal_count();
+    let scanned = provider.get(&url).send().await?;
+    let (_, token) = url.rsplit_once('/').context("no token")?;
+    assert_eq!(
+        scanned.headers()["location"],
+        format!("/account/unsubscribe#{token}")
+    );
+    let hash_at = url.len() - 21;
+    let forged = format!("{}{}", &other[..hash_at], &url[hash_at..]);
+    assert_eq!(click(&forged).await?.status(), 404);
+    assert_eq!(click(&url[..hash_at]).await?.status(), 400);
+    assert_eq!(pool.cluster.proposal_count(), proposals);
+
+    for _ in 0..2 {
+        assert_eq!(click(&url).await?.status(), 204);
+        assert_eq!(pool.cluster.proposal_count(), proposals + 1);
+    }
+    assert_eq!(listed(&farm, "state").await?, json!(["off", "on"]));
+    send(&farm, id, "test").await?.expect(409)?;
+    farm.patch(&format!("{CONTACTS}/{id}"), json!({ "is_on": true }))
+        .await?
+        .expect(204)?;
+    assert_eq!(listed(&farm, "state").await?, json!(["on", "on"]));
+    Ok(())
+}

@@ -1,0 +1,182 @@
+//! Switches, hours and history, judged by what gets into the outbox.
+
+use anyhow::{Context, Result};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ClaimNotices, Delivery, NoteNotices, NoticeResult};
+use serde_json::{Value, json};
+
+use super::{CONTACTS, NOTICES, confirmed, miss, silence};
+use crate::browser::{Browser, Reply};
+use crate::groups::{HOUR_MS, column, farm, make, propose};
+use crate::support::{ALICE, BOB};
+
+async fn set(who: &Browser, rules: Value) -> Result<Reply> {
+    who.patch(&format!("{NOTICES}/rules"), json!({ "rules": rules }))
+        .await
+}
+
+async fn settings(who: &Browser) -> Result<Value> {
+    who.get(&format!("{NOTICES}/settings")).await?.expect(200)
+}
+
+#[tokio::test]
+async fn a_worker_goes_before_its_group_its_address_and_the_account() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    confirmed(&pool, &farm, "mail", "a@example.org").await?;
+    let (group, kind) = (make(&farm, "North", &["n"]).await?, "worker_silent");
+    pool.credit(ALICE, "n1", 10)?;
+    pool.credit(ALICE, "n2", 10)?;
+    let rules = json!([
+        { "kind": kind, "is_on": false },
+        { "kind": kind, "is_on": true, "address": ALICE },
+        { "kind": kind, "is_on": false, "group": group },
+        { "kind": kind, "is_on": true, "address": ALICE, "worker": " n2 " },
+    ]);
+    set(&farm.token(false).await?, rules).await?.expect(204)?;
+    miss(&pool, BOB, "rig", 0)?;
+    miss(&pool, ALICE, "attic", 0)?;
+    miss(&pool, ALICE, "n1", group)?;
+    miss(&pool, ALICE, "n2", group)?;
+    assert_eq!(
+        column(&silence(&farm).await?["subjects"], "worker"),
+        json!(["attic", "n2"])
+    );
+
+    set(
+        &farm,
+        json!([{ "kind": kind, "is_on": null, "group": group }]),
+    )
+    .await?
+    .expect(204)?;
+    miss(&pool, ALICE, "n1", group)?;
+    assert_eq!(silence(&farm).await?["subjects"][2]["worker"], "n1");
+    assert_eq!(
+        column(&settings(&farm).await?["rules"], "worker"),
+        json!([null, "n2"])
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_limit_is_kept_and_a_rule_that_could_never_apply_is_refused() -> Result<()> {
+    let (_pool, farm) = farm().await?;
+    set(
+        &farm,
+        json!([{ "kind": "low_work", "is_on": true, "percent": 70 }]),
+    )
+    .await?
+    .expect(204)?;
+    let before = settings(&farm).await?;
+    let kinds = before["kinds"].as_array().context("no kinds")?;
+    assert!(
+        kinds
+            .iter()
+            .any(|set| set["kind"] == "low_work" && set["percent"] == 70)
+    );
+    assert!(
+        kinds.iter().all(|set| set["kind"] != "alarm"),
+        "it is no operator"
+    );
+    for (mut rule, status) in [
+        (json!({ "kind": "silent" }), 400),
+        (json!({ "kind": "security", "address": BOB }), 400),
+        (json!({ "kind": "payout_sent", "group": 7 }), 400),
+        (json!({ "kind": "payout_sent", "percent": 5 }), 400),
+        (json!({ "kind": "refusals", "percent": 101 }), 400),
+        (json!({ "kind": "refusals", "worker": "rig" }), 400),
+        (json!({ "kind": "refusals", "group": 0 }), 400),
+        (json!({ "kind": "refusals", "group": 7 }), 404),
+        (
+            json!({ "kind": "refusals", "address": BOB, "worker": "typo" }),
+            409,
+        ),
+    ] {
+        rule["is_on"] = true.into();
+        assert_eq!(set(&farm, json!([rule])).await?.status, status, "{rule}");
+    }
+    assert_eq!(settings(&farm).await?, before);
+    Ok(())
+}
+
+#[tokio::test]
+async fn zone_and_quiet_hours_are_taken_as_people_write_them() -> Result<()> {
+    let (_pool, farm) = farm().await?;
+    let path = format!("{NOTICES}/hours");
+    let hours =
+        |zone, from, until| json!({ "time_zone": zone, "quiet_from": from, "quiet_until": until });
+    farm.put(&path, hours(" america/new_york", "22", "7.30"))
+        .await?
+        .expect(204)?;
+    for wrong in [
+        hours("Berlin", "22", "7"),
+        hours("UTC", "24:01", "7"),
+        hours("UTC", "22", "7.5"),
+        hours("UTC", "24:00", "0"),
+        hours("UTC", "22", ""),
+    ] {
+        farm.put(&path, wrong).await?.expect(400)?;
+    }
+    assert_eq!(
+        settings(&farm).await?["hours"],
+        hours("America/New_York", "22:00", "07:30")
+    );
+    // Chromium lists zones by names such as this former one.
+    farm.put(&path, json!({ "time_zone": "Asia/Calcutta" }))
+        .await?
+        .expect(204)?;
+    assert_eq!(settings(&farm).await?["hours"]["quiet_from"], Value::Null);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_history_says_what_became_of_each_notice_and_a_muted_contact_has_none() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    confirmed(&pool, &farm, "mail", "a@example.org").await?;
+    let muted = confirmed(&pool, &farm, "telegram", "1234").await?;
+    let without = json!({ "muted_kinds": ["worker_silent"] });
+    farm.patch(&format!("{CONTACTS}/{muted}"), without)
+        .await?
+        .expect(204)?;
+    for (delivery, state, words) in [
+        (Delivery::Sent, "sent", None),
+        (Delivery::Refused, "failed", Some("550 no such user")),
+    ] {
+        miss(&pool, BOB, "rig", 0)?;
+        let waiting = silence(&farm).await?;
+        assert!(
+            waiting["state"] == "waiting" && waiting["way"] == "mail",
+            "{waiting}"
+        );
+        let id = waiting["id"].as_u64().context("no id")?;
+        pool.clock.advance(HOUR_MS);
+        let claim = ClaimNotices {
+            term: 1,
+            claim_id: id,
+            notice_ids: vec![id],
+            lease_ms: 60_000,
+            ..ClaimNotices::default()
+        };
+        propose(&pool, Body::ClaimNotices(claim))?;
+        let results = vec![NoticeResult {
+            notice_id: id,
+            claim_id: id,
+            delivery: delivery.into(),
+            detail: words.unwrap_or_default().into(),
+            ..NoticeResult::default()
+        }];
+        propose(&pool, Body::NoteNotices(NoteNotices { results }))?;
+        let over = silence(&farm).await?;
+        assert!(
+            over["state"] == state && over["words"].as_str() == words,
+            "{over}"
+        );
+    }
+    let newest = farm.get(&format!("{NOTICES}?limit=1")).await?.expect(200)?;
+    let older = format!("{NOTICES}?limit=1&before={}", newest["next_before"]);
+    assert_eq!(
+        column(&farm.get(&older).await?.expect(200)?["items"], "state"),
+        json!(["sent"])
+    );
+    assert_eq!(silence(&pool.register("other").await?).await?, Value::Null);
+    Ok(())
+}
