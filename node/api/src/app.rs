@@ -8,6 +8,7 @@ use ipnet::IpNet;
 use prometheus::Registry;
 use raftpool_ledger::{Clock, Cluster};
 
+use crate::accounts::Desk;
 use crate::census::Census;
 use crate::control::ClusterControl;
 use crate::events::Hub;
@@ -35,6 +36,8 @@ pub(crate) struct App {
     pub(crate) private: Reader,
     /// For tables to be downloaded, which read much and keep nobody but each other waiting.
     pub(crate) downloads: Reader,
+    /// None when accounts are off.
+    pub(crate) desk: Option<Desk>,
     pub(crate) registry: Registry,
     pub(crate) http_metrics: HttpMetrics,
     pub(crate) checks: Arc<Checks>,

@@ -4,7 +4,7 @@
 //! answers: the common parameter, the refusals, and the header with the log index. The document is
 //! the same on every node and for every configuration.
 
-mod tidy;
+pub(crate) mod tidy;
 
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ use utoipa::openapi::header::HeaderBuilder;
 use utoipa::openapi::path::{Operation, ParameterIn};
 use utoipa::openapi::response::ResponseBuilder;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
-use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
+use utoipa::openapi::security::{ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{
     Content, Info, InfoBuilder, LicenseBuilder, OpenApi, Ref, RefOr, Response as Described,
 };
@@ -87,10 +87,7 @@ fn document() -> OpenApi {
             .responses
             .insert(refusal.name.into(), RefOr::T(described));
     }
-    let session = HttpBuilder::new().scheme(HttpAuthScheme::Bearer);
-    let session = session.description(Some("A session, as `POST …/session` answers."));
-    let session = SecurityScheme::Http(session.build());
-    components.add_security_scheme("session", session);
+    components.add_security_schemes_from_iter(schemes());
     for item in document.paths.paths.values_mut() {
         if let Some(operation) = &mut item.get {
             complete(operation);
@@ -134,6 +131,25 @@ fn unnamed() -> Vec<(String, RefOr<Schema>)> {
     schemas
 }
 
+/// The ways to show who asks.
+fn schemes() -> [(&'static str, SecurityScheme); 3] {
+    let bearer = |about| {
+        let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer);
+        SecurityScheme::Http(scheme.description(Some(about)).build())
+    };
+    let session = "A session, as `POST …/session` answers; or instead the cookie of the account that \
+                   owns the address.";
+    let account = "An API token or a read-only link of an account; or instead its cookie.";
+    let cookie = "What a log-in sets; named `raftpool` over plain HTTP on loopback. Changes also need \
+                  `Sec-Fetch-Site: same-origin`, which browsers send.";
+    let cookie = ApiKey::Cookie(ApiKeyValue::with_description("__Host-raftpool", cookie));
+    [
+        ("session", bearer(session)),
+        ("account", bearer(account)),
+        ("cookie", SecurityScheme::ApiKey(cookie)),
+    ]
+}
+
 fn info() -> Info {
     let license = LicenseBuilder::new().name("MIT").identifier(Some("MIT"));
     InfoBuilder::new()
@@ -162,12 +178,12 @@ fn complete(operation: &mut Operation) {
             .headers
             .insert(INDEX_HEADER.as_str().into(), index.build());
     }
-    let is_for_owners = operation.security.is_some();
+    let is_private = operation.security.is_some();
     for refusal in REFUSALS {
         let holds = match refusal.status {
-            "401" => is_for_owners,
-            "404" => names_something,
-            "409" | "504" => false,
+            "401" | "403" | "409" => is_private,
+            "404" => names_something || is_private,
+            "504" => false,
             _ => true,
         };
         if holds {
@@ -204,7 +220,7 @@ struct Refusal {
     description: &'static str,
 }
 
-const REFUSALS: [Refusal; 7] = [
+const REFUSALS: [Refusal; 8] = [
     Refusal {
         status: "400",
         name: "BadRequest",
@@ -214,18 +230,27 @@ const REFUSALS: [Refusal; 7] = [
     Refusal {
         status: "401",
         name: "Unauthorized",
-        description: "Only the owner of the address may do this: `session_required`, or \
-                      `signature_wrong`.",
+        description: "It is not shown who asks: for an address `session_required` or \
+                      `signature_wrong`, for an account `login_required`, `login_wrong` or \
+                      `second_factor_required`.",
+    },
+    Refusal {
+        status: "403",
+        name: "Forbidden",
+        description: "An account may not do this, or not this way: `forbidden`, `step_up_required`, \
+                      `cross_site` or `tls_required`.",
     },
     Refusal {
         status: "404",
         name: "NotFound",
-        description: "What the path names is not in the ledger, as of the index: `not_found`.",
+        description: "What the path names is not in the ledger, as of the index: `not_found`; or the \
+                      pool has no accounts: `accounts_off`.",
     },
     Refusal {
         status: "409",
         name: "Refused",
-        description: "The ledger refuses the change, and says why: `refused`.",
+        description: "The ledger refuses the change, and says why: `refused`; or accounts wait for \
+                      the end of an upgrade: `not_finalized`.",
     },
     Refusal {
         status: "429",
@@ -238,8 +263,8 @@ const REFUSALS: [Refusal; 7] = [
         status: "503",
         name: "Unavailable",
         description: "This node cannot answer now: `index_not_reached`, `busy`, `too_slow`, \
-                      `ledger_unreadable` or `not_accepted`. Ask again after `Retry-After` seconds, or ask \
-                      another node.",
+                      `ledger_unreadable`, `not_accepted`, `not_confirmed` or `key_missing`. Ask again \
+                      after `Retry-After` seconds, or ask another node.",
     },
     Refusal {
         status: "504",

@@ -12,13 +12,13 @@ use crate::app::App;
 use crate::problem::{self, Problem};
 use crate::rates::Left;
 use crate::routes::asking::methods_of;
-use crate::visitor;
+use crate::{accounts, visitor};
 
 /// Added to every answer that has not set the header itself.
 ///
 /// Nearly everything served is public. Nothing may be framed, and nothing but the pages
 /// (which bring their own policy) runs scripts.
-const HEADERS: [(HeaderName, HeaderValue); 6] = [
+pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     (
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
         HeaderValue::from_static(
@@ -43,10 +43,14 @@ const HEADERS: [(HeaderName, HeaderValue); 6] = [
 
 /// Wraps every request.
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
+    if let Some(desk) = &app.desk {
+        desk.admit(&mut request);
+    }
     visitor::unveil(&mut request, &app.proxies);
     let started = Instant::now();
     let route = request.extensions().get::<MatchedPath>().cloned();
     let allowed_origin = app.origins.allowed(request.headers());
+    let allowed_origin = allowed_origin.filter(|_| !accounts::is_theirs(request.uri().path()));
     let known_tags = request.headers().get(header::IF_NONE_MATCH).cloned();
     let mut left = None;
     let methods = route.as_ref().and_then(|route| methods_of(route.as_str()));
@@ -86,7 +90,11 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
 
 async fn answer(app: &App, request: Request, next: Next) -> Response {
     let changes = !matches!(*request.method(), Method::GET | Method::HEAD);
-    match tokio::time::timeout(app.request_timeout, next.run(request)).await {
+    let timeout = match changes && accounts::is_theirs(request.uri().path()) {
+        true => app.request_timeout.max(accounts::CHANGE_TIMEOUT),
+        false => app.request_timeout,
+    };
+    match tokio::time::timeout(timeout, next.run(request)).await {
         Ok(response) => response,
         Err(_) if changes => Problem::new(
             problem::OUTCOME_UNKNOWN,
@@ -158,8 +166,8 @@ fn is_preflight(request: &Request) -> bool {
             .contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
 }
 
-/// A session is given as a header and never by itself, as a cookie would be, so that any page that
-/// may read may also ask for changes.
+/// An owner's session is given as a header, so any page that may read may also ask for changes. Cookies
+/// are allowed to none.
 fn preflight(methods: &'static str) -> Response {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_METHODS, methods),

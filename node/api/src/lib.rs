@@ -2,8 +2,8 @@
 //!
 //! Every answer is computed from one consistent read of the ledger and carries the log index of
 //! that read, so a client that moves to another node can ask for a state that is "not older".
-//! The public listener reads, and proposes what owners of addresses change with a session of their
-//! own. Operators have a listener of their own, [`admin`], on a Unix-domain socket: all other
+//! The public listener reads, and proposes what owners of addresses and [`Accounts`] change of their
+//! own. Operators have [`admin`], on a Unix-domain socket, and the [`panel`]: all other
 //! commands are proposed there. The cluster is known only as the [`raftpool_ledger::Cluster`]
 //! handle. What only the running process knows comes through [`LiveFacts`], and what it knows of the
 //! other nodes through [`ClusterControl`].
@@ -23,6 +23,8 @@ pub mod drain;
 pub mod export;
 pub mod facts;
 pub mod issuer;
+pub mod notices;
+pub mod panel;
 pub mod paths;
 pub mod payouts;
 pub mod typed;
@@ -32,16 +34,19 @@ pub mod server;
 
 pub mod admin;
 
+mod accounts;
 mod app;
 mod census;
 mod document;
 mod events;
+mod groups;
 mod guard;
 mod health;
 mod json;
 mod naming;
 mod origins;
 mod owners;
+mod private;
 mod proposing;
 mod rates;
 mod router;
@@ -62,6 +67,7 @@ mod number;
 
 mod metrics;
 
+pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountParts, Accounts, AccountsError};
 pub use admin::{AdminError, AdminParts, AdminServer};
 pub use backups::{BackupControl, BackupMade};
 pub use bans::LocalBans;

@@ -6,7 +6,7 @@
 //! himself has won nothing: only the signature counts. The session is known to the ledger by its
 //! hash, so any node takes that as well.
 //!
-//! These are the only commands that the public listener proposes. Each names its session, and the
+//! Each command names its session, or that of the account which owns the address, and the
 //! ledger judges that at its place in the log. Before, it is asked here what it would say: only what can
 //! succeed becomes an entry, so that nobody fills the log with refusals. Whatever concerns an owner alone
 //! is asked of a node only while a majority confirms that it is up to date, because a session may have
@@ -15,21 +15,28 @@
 mod challenge;
 mod site;
 
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ChangeByOwner, CloseOwnerSession, Command, OpenOwnerSession};
+use raftpool_ledger::command::{
+    AddressProof, ChangeByOwner, CloseOwnerSession, Command, OpenOwnerSession,
+};
 use raftpool_ledger::owners::{SESSION_PREFIX, session_hash};
+use raftpool_ledger::users::followed;
 use raftpool_ledger::{Rejection, compose};
 
+use crate::accounts::Caller;
 use crate::app::App;
-use crate::dto::owner::OpenSession;
+use crate::dto::owner::{OpenSession, OwnerChallenge};
 use crate::problem::{self, Problem};
 use crate::proposing;
 use crate::reading::At;
 use crate::routes::asking::unknown_miner;
 use challenge::{Challenge, Here, Place};
+
+pub(crate) use challenge::Aim;
 
 /// How long a session lasts.
 pub(crate) const SESSION_TIME_MS: u64 = 1_800_000;
@@ -38,10 +45,12 @@ const SESSION_CHARS: usize = SESSION_PREFIX.len() + 43;
 /// Since this version of the commands every node takes texts that name their site.
 const SITES_SINCE_VERSION: u32 = 3;
 
-/// A text to sign, and until when it is good.
-pub(crate) struct TextToSign {
-    pub(crate) text: String,
-    pub(crate) expires_at_ms: u64,
+/// That the owner has signed a text which is good here and now.
+#[derive(Clone, Copy)]
+pub(crate) struct Signed {
+    now_ms: u64,
+    /// By which the text is used once.
+    nonce: [u8; challenge::NONCE_BYTES],
 }
 
 /// An open session of an address, as a request proves it.
@@ -61,8 +70,9 @@ struct Pool {
 pub(crate) async fn text_to_sign(
     app: &App,
     miner: &str,
+    aim: Aim<'_>,
     headers: &HeaderMap,
-) -> Result<At<TextToSign>, Problem> {
+) -> Result<At<OwnerChallenge>, Problem> {
     let pool = pool_of(app, miner).await?;
     let mut nonce = [0; challenge::NONCE_BYTES];
     nonce.copy_from_slice(&app.issuer.random()[..challenge::NONCE_BYTES]);
@@ -82,8 +92,8 @@ pub(crate) async fn text_to_sign(
         made_at_ms,
         nonce,
     };
-    Ok(pool.map(|_| TextToSign {
-        text: challenge.text(),
+    Ok(pool.map(|_| OwnerChallenge {
+        text: challenge.text_for(aim),
         expires_at_ms: made_at_ms + challenge::GOOD_FOR_MS,
     }))
 }
@@ -95,20 +105,15 @@ pub(crate) async fn open(
     miner: &str,
     proof: &OpenSession,
 ) -> Result<(u64, String, u64), Problem> {
-    let (now_ms, nonce) = check_proof(app, miner, proof).await?;
+    let signed = check_signed(app, miner, Aim::Settings, &proof.text, &proof.signature).await?;
     // The text may have been used at another node.
-    confirm(app).await?;
+    proposing::confirm(&*app.cluster).await?;
     let session = format!(
         "{SESSION_PREFIX}{}",
         URL_SAFE_NO_PAD.encode(app.issuer.random())
     );
-    let expires_at_ms = now_ms + SESSION_TIME_MS;
-    let body = Body::OpenOwnerSession(OpenOwnerSession {
-        miner: miner.to_owned(),
-        session_hash: session_hash(&session).to_vec(),
-        challenge: nonce.to_vec(),
-        expires_at_ms,
-    });
+    let expires_at_ms = signed.now_ms + SESSION_TIME_MS;
+    let body = opening(miner, &session_hash(&session), signed);
     if proof.end_others {
         let refusal = refusal_of(app, &command_of(app, miner, body.clone())).await?;
         // A text that was used before must end nothing.
@@ -120,20 +125,59 @@ pub(crate) async fn open(
     Ok((index, session, expires_at_ms))
 }
 
-/// Whether the owner has signed a text that is good here and now; gives the time, and the number that
-/// the text can be used by once.
-async fn check_proof(
+/// Uses a signed text up for one command of an account, which `by_account` proposes; gives its log index.
+///
+/// The ledger learns of the signature as a session, for which no text exists.
+pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
     app: &App,
     miner: &str,
-    proof: &OpenSession,
-) -> Result<(u64, [u8; challenge::NONCE_BYTES]), Problem> {
+    signed: Signed,
+    by_account: impl FnOnce(AddressProof) -> F,
+) -> Result<u64, Problem> {
+    let hash = app.issuer.random();
+    propose(
+        app,
+        miner,
+        "signed for an account",
+        opening(miner, &hash, signed),
+    )
+    .await?;
+    let proof = AddressProof {
+        miner: miner.to_owned(),
+        owner_session_hash: hash.to_vec(),
+    };
+    let done = by_account(proof).await;
+    if done.is_err() {
+        // Else it would keep one of the address's few places until it ends.
+        let _ = propose(app, miner, "session closed", closing(miner, &hash)).await;
+    }
+    done
+}
+
+fn opening(miner: &str, session_hash: &[u8; 32], signed: Signed) -> Body {
+    Body::OpenOwnerSession(OpenOwnerSession {
+        miner: miner.to_owned(),
+        session_hash: session_hash.to_vec(),
+        challenge: signed.nonce.to_vec(),
+        expires_at_ms: signed.now_ms + SESSION_TIME_MS,
+    })
+}
+
+/// Whether the owner has signed a text for this aim that is good here and now.
+pub(crate) async fn check_signed(
+    app: &App,
+    miner: &str,
+    aim: Aim<'_>,
+    text: &str,
+    digits: &str,
+) -> Result<Signed, Problem> {
     let mut signature = [0; 64];
-    hex::decode_to_slice(proof.signature.trim(), &mut signature).map_err(|_| {
+    hex::decode_to_slice(digits.trim(), &mut signature).map_err(|_| {
         let detail = "signature: 128 hex digits, as the wallet's sign_data answers";
         Problem::new(problem::BAD_BODY, detail)
     })?;
     let refused = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
-    let challenge = Challenge::read(&proof.text).map_err(refused)?;
+    let challenge = Challenge::read_for(text, aim, miner).map_err(refused)?;
     let pool = pool_of(app, miner).await?;
     // The ledger's time is the one by which sessions end and used texts are forgotten; it may be ahead
     // of this node's.
@@ -151,9 +195,12 @@ async fn check_proof(
         now_ms,
     };
     challenge.check(&here).map_err(refused)?;
-    let signed = app.issuer.check_signature(miner, &proof.text, &signature);
+    let signed = app.issuer.check_signature(miner, text, &signature);
     signed.map_err(|detail| Problem::new(problem::SIGNATURE_WRONG, detail))?;
-    Ok((now_ms, challenge.nonce))
+    Ok(Signed {
+        now_ms,
+        nonce: challenge.nonce,
+    })
 }
 
 /// Ends a session.
@@ -232,18 +279,6 @@ async fn refusal_of(app: &App, command: &Command) -> Result<At<Option<Rejection>
     asked.await
 }
 
-/// Waits until this node knows everything that was committed before: what is of one owner alone is
-/// told to nobody whose session may be over.
-async fn confirm(app: &App) -> Result<(), Problem> {
-    let confirmed = app.cluster.linearize().await;
-    confirmed.map(drop).map_err(|error| {
-        let detail = format!(
-            "{error}; nothing has changed: try again in a moment, or ask another node of the pool"
-        );
-        Problem::new(problem::NOT_CONFIRMED, detail)
-    })
-}
-
 /// The later of this node's clock and the ledger's time: one of them may be slow.
 fn later(app: &App, ledger_time_ms: u64) -> u64 {
     app.clock.now_ms().max(ledger_time_ms)
@@ -252,6 +287,28 @@ fn later(app: &App, ledger_time_ms: u64) -> u64 {
 async fn cluster_id(app: &App) -> Result<String, Problem> {
     let id = app.hub.cluster_id().await;
     id.ok_or_else(|| Problem::new(problem::BUSY, "the node is about to stop: ask another one"))
+}
+
+/// The session of the account that owns the address, or else that which [`session_of`] finds.
+pub(crate) async fn owner_of(
+    app: &App,
+    miner: String,
+    request: &Parts,
+) -> Result<Session, Problem> {
+    let given = request.headers.get(header::AUTHORIZATION);
+    if given
+        .and_then(|given| bearer(given.to_str().ok()?))
+        .is_none()
+        && let Some(caller) = Caller::logged_in(request).await?
+        && followed(&caller.record, &miner).is_some_and(|address| address.is_owned)
+    {
+        return Ok(Session {
+            miner,
+            hash: caller.hash,
+            expires_at_ms: caller.credential.expires_at_ms,
+        });
+    }
+    session_of(app, miner, &request.headers).await
 }
 
 /// The session that a request's `Authorization` header names, if it is open and of this address.
@@ -270,7 +327,7 @@ pub(crate) async fn session_of(
     let text = text.ok_or_else(|| required("the header is no bearer token of a session"))?;
     let hash = session_hash(text);
     // It may have been opened or closed at another node a moment ago.
-    confirm(app).await?;
+    proposing::confirm(&*app.cluster).await?;
     let expires_at_ms = look(app, &miner, hash).await?;
     let over = || required("the session is over, or of another address: prove it again");
     let expires_at_ms = expires_at_ms.ok_or_else(over)?;

@@ -78,6 +78,26 @@ kinds! {
     OUTCOME_UNKNOWN = GATEWAY_TIMEOUT "outcome_unknown": "It is not known whether the command takes effect";
     /// Storage or consensus of this node has stopped for good.
     NODE_STOPPED = INTERNAL_SERVER_ERROR "node_stopped": "This node has stopped";
+    /// The node has no key for accounts.
+    ACCOUNTS_OFF = NOT_FOUND "accounts_off": "This pool has no accounts";
+    /// Nodes of a release without accounts may be members.
+    NOT_FINALIZED = CONFLICT "not_finalized": "An upgrade of the pool is not finalized";
+    /// The node's key file is not that of the books.
+    KEY_MISSING = SERVICE_UNAVAILABLE "key_missing": "This node lacks the key of the accounts";
+    /// Passwords and sessions could be read on this way.
+    TLS_REQUIRED = FORBIDDEN "tls_required": "Accounts are not served over plain HTTP";
+    /// A page of another site has made the request.
+    CROSS_SITE = FORBIDDEN "cross_site": "The request comes from another site";
+    /// There is no open session, token or link of an account.
+    LOGIN_REQUIRED = UNAUTHORIZED "login_required": "Only who is logged in may do this";
+    /// A name, password, code or passkey is not taken.
+    LOGIN_WRONG = UNAUTHORIZED "login_wrong": "That does not open the account";
+    /// The account has a second factor, and none is given.
+    SECOND_FACTOR_REQUIRED = UNAUTHORIZED "second_factor_required": "The second factor is needed";
+    /// The session's last proof is too old for this.
+    STEP_UP_REQUIRED = FORBIDDEN "step_up_required": "Show again who you are";
+    /// The account, or this token or link of it, may not.
+    FORBIDDEN = FORBIDDEN "forbidden": "This is not allowed";
 }
 
 // What only operators meet.
@@ -134,6 +154,11 @@ impl Problem {
     /// What was wrong, and what would be right.
     pub(crate) fn detail(&self) -> &str {
         &self.detail
+    }
+
+    /// Whether it is of this kind.
+    pub(crate) fn is(&self, kind: Kind) -> bool {
+        self.kind == kind
     }
 
     /// Says after how many seconds to ask again.
@@ -212,7 +237,7 @@ impl IntoResponse for Problem {
         if let Some(seconds) = retry_after_s {
             headers.insert(header::RETRY_AFTER, HeaderValue::from(seconds));
         }
-        if self.kind == SESSION_REQUIRED || self.kind == SIGNATURE_WRONG {
+        if self.kind.status == StatusCode::UNAUTHORIZED {
             let bearer = HeaderValue::from_static("Bearer");
             headers.insert(header::WWW_AUTHENTICATE, bearer);
         }

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::command::Command;
-use raftpool_ledger::{Cluster, Outcome};
+use raftpool_ledger::{Cluster, Outcome, Rejection};
 
+use crate::accounts::refusal;
 use crate::problem::{self, Problem};
 
 /// Longest time a proposal is waited for, should the cluster itself know no bound.
@@ -17,6 +18,20 @@ const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// When the ledger refuses it, or it was not committed; the problem says which of both, and whether
 /// the command may still take effect.
 pub(crate) async fn propose(cluster: &dyn Cluster, command: Command) -> Result<u64, Problem> {
+    match commit(cluster, command).await? {
+        (index, None) => Ok(index),
+        (index, Some(rejection @ Rejection::User(_))) => Err(refusal(&rejection).at(index)),
+        (index, Some(rejection)) => {
+            Err(Problem::new(problem::REFUSED, rejection.to_string()).at(index))
+        }
+    }
+}
+
+/// The same, with a refusal of the ledger beside its log index instead of as an error.
+pub(crate) async fn commit(
+    cluster: &dyn Cluster,
+    command: Command,
+) -> Result<(u64, Option<Rejection>), Problem> {
     let proposed = tokio::time::timeout(PROPOSE_TIMEOUT, cluster.propose(command)).await;
     let answer = proposed.unwrap_or_else(|_| {
         let detail = format!("no answer within {PROPOSE_TIMEOUT:?}");
@@ -27,10 +42,22 @@ pub(crate) async fn propose(cluster: &dyn Cluster, command: Command) -> Result<u
             index,
             outcome: Outcome::Rejected(rejection),
             ..
-        }) => Err(Problem::new(problem::REFUSED, rejection.to_string()).at(index)),
-        Ok(Committed { index, .. }) => Ok(index),
+        }) => Ok((index, Some(rejection))),
+        Ok(Committed { index, .. }) => Ok((index, None)),
         Err(error) => Err(not_committed(&error)),
     }
+}
+
+/// Waits until this node knows everything that was committed before: what is of one person alone is
+/// told to nobody whose session may be over.
+pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
+    let confirmed = cluster.linearize().await;
+    confirmed.map(drop).map_err(|error| {
+        let detail = format!(
+            "{error}; nothing has changed: try again in a moment, or ask another node of the pool"
+        );
+        Problem::new(problem::NOT_CONFIRMED, detail)
+    })
 }
 
 fn not_committed(error: &ProposeError) -> Problem {

@@ -21,6 +21,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::{accounts, groups, notices};
 
 pub(crate) use asking::method_not_allowed;
 pub(crate) use books::simulate_block;
@@ -62,4 +63,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(payouts::payout))
         .routes(routes!(events::events))
         .merge(owners::resources())
+        .merge(accounts::resources())
+        .merge(groups::resources())
+        .merge(notices::resources())
 }

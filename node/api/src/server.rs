@@ -4,10 +4,10 @@ pub(crate) mod accept;
 mod client;
 pub(crate) mod connections;
 mod http2;
-mod https;
+pub(crate) mod https;
 mod proxy_header;
 pub(crate) mod serving;
-mod tls;
+pub(crate) mod tls;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -19,6 +19,7 @@ use prometheus::Registry;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
+use crate::accounts::{Accounts, Desk, Entrance};
 use crate::app::App;
 use crate::control::ClusterControl;
 use crate::events::Hub;
@@ -41,6 +42,8 @@ pub use tls::ApiTls;
 
 /// Most reads at the same time for owners, each of a few records.
 const PRIVATE_READS_MAX: usize = 8;
+/// Most reads at the same time for accounts, which may be of many workers.
+const ACCOUNT_READS_MAX: usize = 8;
 
 /// Limits of the API; none of them changes what is answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -146,6 +149,8 @@ pub struct ApiParts {
     pub miners: Router,
     /// How it speaks TLS, beside plain HTTP on the same port; `None`: it does not.
     pub tls: Option<ApiTls>,
+    /// What accounts are served with; `None`: they are off.
+    pub accounts: Option<Accounts>,
 }
 
 /// Why the API did not start.
@@ -240,6 +245,7 @@ fn make_router(
         about,
         site,
         miners,
+        accounts,
         tls: _,
     } = parts;
     let reader = Reader::new(
@@ -262,11 +268,24 @@ fn make_router(
     let collector = PoolCollector::new(&cluster, Arc::clone(&clock), &live)?;
     registry.register(Box::new(collector))?;
     let checks = Checks::new(Arc::clone(&cluster), Arc::clone(&live), reader.clone());
+    let proxies: Arc<[IpNet]> = config.proxied_from.clone().into();
+    let desk = accounts.map(|accounts| {
+        Desk::new(
+            accounts,
+            Entrance::Public,
+            Arc::clone(&cluster),
+            Arc::clone(&clock),
+            Arc::clone(&issuer),
+            reader.lane(ACCOUNT_READS_MAX),
+            Arc::clone(&proxies),
+        )
+    });
     let app = App {
         private: reader.lane(PRIVATE_READS_MAX),
         downloads: reader.lane(config.downloads_max),
         reader,
-        proxies: config.proxied_from.clone().into(),
+        desk,
+        proxies,
         hub,
         site,
         census: Arc::default(),

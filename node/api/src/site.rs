@@ -31,6 +31,9 @@ const NO_PAGES: [&str; 7] = [
     "/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz",
 ];
 
+/// Where a wallet on the visitor's own machine takes requests to sign.
+const XSWD: &str = "ws://127.0.0.1:44325";
+
 /// Smaller files are not worth compressing.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
 
@@ -75,7 +78,7 @@ impl Site {
         let policy = format!(
             "default-src 'none'; script-src {own}{}; style-src {own}{}; img-src 'self' data:; \
              font-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; \
-             frame-ancestors 'none'; connect-src 'self'",
+             frame-ancestors 'none'; connect-src 'self' {XSWD}",
             hashes_of(&text, "script"),
             hashes_of(&text, "style"),
         );
@@ -86,6 +89,44 @@ impl Site {
             page: Asset::new("index.html", html),
             policy,
         }
+    }
+
+    /// A file, the page, or a refusal. The page may also ask the nodes at `urls`.
+    pub(crate) async fn answer(
+        &self,
+        method: &Method,
+        uri: Uri,
+        headers: &HeaderMap,
+        urls: &[String],
+    ) -> Response {
+        let path = uri.path();
+        let is_read = method == Method::GET || method == Method::HEAD;
+        if !is_read {
+            return unknown_path(uri).await.into_response();
+        }
+        if let Some(file) = self.files.get(path).filter(|_| path != "/index.html") {
+            let lifetime = match path.starts_with(HASHED) {
+                true => "public, max-age=31536000, immutable",
+                false => "no-cache",
+            };
+            return file.answer(headers, HeaderValue::from_static(lifetime));
+        }
+        if !is_page(&uri) {
+            return unknown_path(uri).await.into_response();
+        }
+        let mut page = self
+            .page
+            .answer(headers, HeaderValue::from_static("no-cache"));
+        let mut policy = self.policy.clone();
+        for url in urls {
+            policy.push(' ');
+            policy.push_str(url);
+        }
+        if let Ok(policy) = HeaderValue::try_from(policy) {
+            let headers = page.headers_mut();
+            headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+        }
+        page
     }
 
     /// Changes with the page.
@@ -105,35 +146,8 @@ pub(crate) async fn show(
     uri: Uri,
     headers: HeaderMap,
 ) -> Response {
-    let path = uri.path();
-    let is_read = method == Method::GET || method == Method::HEAD;
-    if !is_read {
-        return unknown_path(uri).await.into_response();
-    }
-    if let Some(file) = pages.site.files.get(path).filter(|_| path != "/index.html") {
-        let lifetime = match path.starts_with(HASHED) {
-            true => "public, max-age=31536000, immutable",
-            false => "no-cache",
-        };
-        return file.answer(&headers, HeaderValue::from_static(lifetime));
-    }
-    if !is_page(&uri) {
-        return unknown_path(uri).await.into_response();
-    }
-    let mut page = pages
-        .site
-        .page
-        .answer(&headers, HeaderValue::from_static("no-cache"));
-    let mut policy = pages.site.policy.clone();
-    for url in pages.hub.api_urls() {
-        policy.push(' ');
-        policy.push_str(&url);
-    }
-    if let Ok(policy) = HeaderValue::try_from(policy) {
-        let headers = page.headers_mut();
-        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
-    }
-    page
+    let urls = pages.hub.api_urls();
+    pages.site.answer(&method, uri, &headers, &urls).await
 }
 
 /// Whether the page is shown here, and not a file, an answer for programs, or nothing.

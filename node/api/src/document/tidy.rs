@@ -4,25 +4,25 @@
 //! may be null for one that may be missing. Here what has a name is referred to by it, and every
 //! field of an answer is required, because answers leave nothing out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-/// Schemas whose optional fields may really be left out: a refusal, and what is sent to the pool.
-const WITH_OPTIONAL_FIELDS: [&str; 4] =
-    ["Problem", "ChangeSettings", "MakeOwnToken", "OpenSession"];
+/// The one answer whose optional fields may really be left out, as those of requests may.
+const PROBLEM: &str = "Problem";
 
 /// What is sent to change something, and must change something.
 const CHANGE: &str = "ChangeSettings";
 
 /// Rewrites the schemas of a document.
-pub(super) fn tidy(document: &mut Value) {
+pub(crate) fn tidy(document: &mut Value) {
+    let sent = sent(document);
     let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") else {
         return;
     };
     let named = named(schemas);
     for (name, schema) in schemas {
-        let is_answer = !WITH_OPTIONAL_FIELDS.contains(&name.as_str());
+        let is_answer = name != PROBLEM && !sent.contains(name);
         if let Value::Object(fields) = schema {
             for value in fields.values_mut() {
                 refer(value, &named);
@@ -34,6 +34,27 @@ pub(super) fn tidy(document: &mut Value) {
             fields.insert("minProperties".into(), 1.into());
         }
     }
+}
+
+/// Names of the schemas that bodies of requests are made of.
+fn sent(document: &Value) -> BTreeSet<String> {
+    let operations = inside(&document["paths"]).flat_map(inside);
+    let mut left: Vec<&Value> = operations.map(|each| &each["requestBody"]).collect();
+    let mut names = BTreeSet::new();
+    while let Some(value) = left.pop() {
+        left.extend(inside(value));
+        if let Some((_, name)) = value["$ref"].as_str().and_then(|to| to.rsplit_once('/'))
+            && names.insert(name.to_owned())
+        {
+            left.push(&document["components"]["schemas"][name]);
+        }
+    }
+    names
+}
+
+fn inside(value: &Value) -> impl Iterator<Item = &Value> {
+    let fields = value.as_object().into_iter().flat_map(Map::values);
+    fields.chain(value.as_array().into_iter().flatten())
 }
 
 /// Names of the schemas with fields, by what they say.

@@ -44,6 +44,8 @@ impl Incident {
             | Change::PayoutApproved { .. }
             | Change::AddressHeld { .. }
             | Change::PreferencesSet { .. }
+            | Change::UserManaged(_)
+            | Change::WorkerBanned { .. }
             | Change::BanLifted { .. }
             | Change::StrayAcknowledged { .. }
             | Change::BlockConfirmed { .. } => return None,

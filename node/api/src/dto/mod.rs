@@ -6,6 +6,7 @@
 //! hashes are 64 digits of lower-case hex; ratios are decimal text with six digits, rounded
 //! down. A time that has not come and a value that is not known are `null`.
 
+pub mod account;
 pub mod admin;
 pub mod ban;
 pub mod block;
@@ -16,6 +17,7 @@ pub mod connect;
 pub mod drain;
 pub mod effort;
 pub mod event;
+pub mod group;
 pub mod incident;
 pub mod journal;
 pub mod lateness;
@@ -23,8 +25,10 @@ pub mod miner;
 pub mod names;
 pub mod network;
 pub mod node;
+pub mod notice;
 pub mod owner;
 pub mod page;
+pub mod panel;
 pub mod payout;
 pub mod pool;
 pub mod reconcile;

@@ -24,6 +24,17 @@ pub(super) struct Challenge {
     pub(super) nonce: [u8; NONCE_BYTES],
 }
 
+/// What a text is signed for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Aim<'a> {
+    /// A session of the owner.
+    Settings,
+    /// That the account of this name owns the address.
+    Own(&'a str),
+    /// That the account of this name gets a new password.
+    Reset(&'a str),
+}
+
 /// Where a text is good.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Place {
@@ -51,13 +62,29 @@ pub(super) fn short(cluster_id: &str) -> &str {
     cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id)
 }
 
+impl Aim<'_> {
+    /// A text has no room for both a name and an address; the signature says whose it is.
+    fn words(self, miner: &str) -> String {
+        match self {
+            Self::Settings => format!("change the settings of {miner}"),
+            Self::Own(name) => format!("let the account {name} manage your address"),
+            Self::Reset(name) => format!("set a new password for the account {name}"),
+        }
+    }
+}
+
 impl Challenge {
-    pub(super) fn text(&self) -> String {
+    fn text(&self) -> String {
+        self.text_for(Aim::Settings)
+    }
+
+    pub(super) fn text_for(&self, aim: Aim<'_>) -> String {
+        let aim = aim.words(&self.miner);
         let (miner, made_at_ms) = (&self.miner, self.made_at_ms);
         let nonce = hex::encode(self.nonce);
         match &self.place {
             Place::Site { site, cluster } => format!(
-                "Sign in at {site} to change the settings of {miner}. Raftpool {cluster}, time {made_at_ms}, nonce {nonce}"
+                "Sign in at {site} to {aim}. Raftpool {cluster}, time {made_at_ms}, nonce {nonce}"
             ),
             Place::Pool { address } => format!(
                 "Raftpool sign-in for {miner} at the pool of {address}, time {made_at_ms}, nonce {nonce}"
@@ -65,8 +92,18 @@ impl Challenge {
         }
     }
 
+    /// Reads a text that the wallet of `miner` is said to have signed for this aim.
+    pub(super) fn read_for(text: &str, aim: Aim<'_>, miner: &str) -> Result<Self, String> {
+        let for_settings = text.replacen(&aim.words(miner), &Aim::Settings.words(miner), 1);
+        let challenge = Self::read(&for_settings)?;
+        match aim == Aim::Settings || (for_settings != text && challenge.text_for(aim) == text) {
+            true => Ok(challenge),
+            false => Err("the text is for something else: ask for another one".to_owned()),
+        }
+    }
+
     /// Reads a text, which must be exactly what [`Challenge::text`] writes.
-    pub(super) fn read(text: &str) -> Result<Self, String> {
+    fn read(text: &str) -> Result<Self, String> {
         let challenge = Self::parts(text).filter(|challenge| challenge.text() == text);
         challenge.ok_or_else(|| {
             "the text is not one that this pool makes: sign it as it was given".to_owned()

@@ -4,10 +4,7 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use raftpool_ledger::tokens::TOKEN_ID_BYTES;
 use serde::de::DeserializeOwned;
-use utoipa::IntoParams;
-use utoipa::openapi::path::{Parameter as Described, ParameterIn};
 
-use super::described;
 use super::kinds::{Address, Kind, text_like};
 use crate::number::parse_hash;
 use crate::problem::{self, Problem};
@@ -52,23 +49,31 @@ macro_rules! places {
         $(#[doc = $doc])+
         pub(crate) enum $name {}
 
-        impl Place for $name {
+        impl $crate::parameters::places::Place for $name {
             type Text = $text;
             type Value = $value;
 
-            fn read(text: $text) -> Result<$value, Problem> {
+            fn read(text: $text) -> Result<$value, $crate::problem::Problem> {
                 $read(text)
             }
         }
 
-        impl IntoParams for $name {
-            fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Described> {
-                let part = |name, about, form| described(name, ParameterIn::Path, about, form);
-                vec![$(part(stringify!($part), concat!($($about),+), $form)),+]
+        impl utoipa::IntoParams for $name {
+            fn into_params(
+                _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
+            ) -> Vec<utoipa::openapi::path::Parameter> {
+                vec![$($crate::parameters::described(
+                    stringify!($part),
+                    utoipa::openapi::path::ParameterIn::Path,
+                    concat!($($about),+),
+                    $form,
+                )),+]
             }
         }
     )+};
 }
+
+pub(crate) use places;
 
 places! {
     /// One miner.

@@ -1,17 +1,30 @@
 //! What the resources have in common: their answers, what is said of things that are not there, and
 //! which methods a path takes.
 
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
 use axum::extract::MatchedPath;
 use axum::http::{Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
+use utoipa::openapi::PathItem;
 
 use crate::problem::{self, Problem};
 use crate::reading::{At, Reader};
 use crate::typed::shorten;
 
 pub(crate) type Answer<T> = Result<At<T>, Problem>;
+
+const READING: &str = "GET, HEAD";
+
+/// The methods of each path that is not only read, as its handlers declare them.
+static METHODS: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
+    let paths = super::resources().into_openapi().paths.paths.into_iter();
+    let methods = paths.map(|(path, item)| (path, methods_in(&item)));
+    methods.filter(|(_, methods)| methods != READING).collect()
+});
 
 impl Reader {
     /// What `query` finds about a miner, who is "not found" while no share of it was accepted.
@@ -54,7 +67,7 @@ pub(crate) async fn unknown_path(uri: Uri) -> Problem {
 pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>) -> Response {
     let method = shorten(method.as_str());
     let allowed = path.and_then(|path| methods_of(path.as_str()));
-    let allowed = allowed.unwrap_or("GET, HEAD");
+    let allowed = allowed.unwrap_or(READING);
     let detail = format!("{method} is not served here; use {allowed}");
     let problem = Problem::new(problem::METHOD_NOT_ALLOWED, detail);
     ([(header::ALLOW, allowed)], problem).into_response()
@@ -62,14 +75,18 @@ pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>
 
 /// What methods beside GET and HEAD a path takes; none for a path that is only read.
 pub(crate) fn methods_of(path: &str) -> Option<&'static str> {
-    let methods = match path.strip_prefix("/api/v1/miners/{address}/")? {
-        "challenge" | "tokens" => "POST",
-        "session" => "POST, DELETE",
-        "sessions" => "DELETE",
-        "settings" => "GET, HEAD, PATCH",
-        "workers/{worker}/label" => "PUT",
-        "tokens/{id}" => "DELETE",
-        _ => return None,
-    };
-    Some(methods)
+    METHODS.get(path).map(String::as_str)
+}
+
+fn methods_in(item: &PathItem) -> String {
+    let methods = [
+        (READING, &item.get),
+        ("POST", &item.post),
+        ("PUT", &item.put),
+        ("PATCH", &item.patch),
+        ("DELETE", &item.delete),
+    ];
+    let served = methods.iter().filter(|(_, operation)| operation.is_some());
+    let names: Vec<&str> = served.map(|(name, _)| *name).collect();
+    names.join(", ")
 }

@@ -2,13 +2,11 @@
 //!
 //! Answers are never kept by caches, because they are for whoever gave the session.
 
-use axum::Json;
 use axum::extract::State;
-use axum::extract::rejection::JsonRejection;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::HeaderMap;
+use axum::http::request::Parts;
+use axum::response::Response;
 use raftpool_ledger::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
-use serde::Serialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -21,16 +19,15 @@ use crate::dto::owner::{
 use crate::dto::settings::scheme;
 use crate::issuer::NewToken;
 use crate::naming;
-use crate::owners::{self, Session, session_of};
+use crate::owners::{self, Aim, Session, owner_of, session_of};
 use crate::parameters::Asked;
 use crate::parameters::places::{Named, OfMiner, OfToken, OfWorker};
-use crate::problem::{self, INDEX_HEADER, Problem};
+use crate::private::{Given, created, done, not_kept, of_body};
+use crate::problem::{self, Problem};
 use crate::reading::At;
 
 /// Most bytes of a body.
 const BODY_BYTES_MAX: usize = 4_096;
-
-type Given<T> = Result<Json<T>, JsonRejection>;
 
 /// The resources of owners.
 pub(super) fn resources() -> OpenApiRouter<App> {
@@ -63,11 +60,8 @@ async fn challenge(
     _: Asked,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let made = owners::text_to_sign(&app, &address, &headers).await?;
-    Ok(not_kept(made.map(|made| OwnerChallenge {
-        text: made.text,
-        expires_at_ms: made.expires_at_ms,
-    })))
+    let made = owners::text_to_sign(&app, &address, Aim::Settings, &headers);
+    Ok(not_kept(made.await?))
 }
 
 /// Opens a session for whoever has signed a text of the pool.
@@ -130,9 +124,9 @@ async fn close_sessions(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
     _: Asked,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     let index = owners::end_all(&app, &session.miner).await?;
     Ok(done(index))
 }
@@ -150,9 +144,9 @@ async fn settings(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
     asked: Asked,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     Ok(not_kept(read(&app, session, asked.min_index).await?))
 }
 
@@ -170,10 +164,10 @@ async fn change_settings(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
     _: Asked,
-    headers: HeaderMap,
+    request: Parts,
     body: Given<ChangeSettings>,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     let change = change_of(of_body(body)?)?;
     change_and_read(&app, session, change).await
 }
@@ -192,10 +186,10 @@ async fn set_label(
     State(app): State<App>,
     Named((address, worker)): Named<OfWorker>,
     _: Asked,
-    headers: HeaderMap,
+    request: Parts,
     body: Given<SetLabel>,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     let label = naming::label(&of_body(body)?.label)?;
     let change = ChangeByOwner {
         label: Some(WorkerLabel { worker, label }),
@@ -218,10 +212,10 @@ async fn make_token(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
     _: Asked,
-    headers: HeaderMap,
+    request: Parts,
     body: Given<MakeOwnToken>,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     let wanted = of_body(body)?;
     let worker = wanted.worker.filter(|name| !name.trim().is_empty());
     let worker = worker.map(|name| naming::worker(&name)).transpose()?;
@@ -261,9 +255,9 @@ async fn revoke_token(
     State(app): State<App>,
     Named((address, revoked_token_id)): Named<OfToken>,
     _: Asked,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = owner_of(&app, address, &request).await?;
     let change = ChangeByOwner {
         revoked_token_id,
         ..ChangeByOwner::default()
@@ -314,31 +308,4 @@ async fn read(app: &App, session: Session, min_index: Option<u64>) -> Answer<Own
         OwnerSettings::read(view, &session.miner, session.expires_at_ms)
     });
     read.await
-}
-
-fn of_body<T>(body: Given<T>) -> Result<T, Problem> {
-    match body {
-        Ok(Json(value)) => Ok(value),
-        Err(rejection) => Err(Problem::new(problem::BAD_BODY, rejection.body_text())),
-    }
-}
-
-fn created(index: u64, value: &impl Serialize) -> Response {
-    let headers = [(INDEX_HEADER, HeaderValue::from(index))];
-    (StatusCode::CREATED, headers, Json(value)).into_response()
-}
-
-fn done(index: u64) -> Response {
-    let headers = [(INDEX_HEADER, HeaderValue::from(index))];
-    (StatusCode::NO_CONTENT, headers).into_response()
-}
-
-/// What is for one reader is kept by nobody, and has no tag that would let it be.
-fn not_kept<T: Serialize>(answer: At<T>) -> Response {
-    let mut response = answer.into_response();
-    let headers = response.headers_mut();
-    headers.remove(header::ETAG);
-    let no_store = HeaderValue::from_static("no-store");
-    headers.insert(header::CACHE_CONTROL, no_store);
-    response
 }

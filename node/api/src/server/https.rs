@@ -19,7 +19,7 @@ use crate::site;
 use crate::visitor::is_among;
 
 /// What proxies add to a request, and browsers never send.
-const SIGNS_OF_PROXIES: [HeaderName; 4] = [
+pub(crate) const SIGNS_OF_PROXIES: [HeaderName; 4] = [
     HeaderName::from_static("x-forwarded-proto"),
     HeaderName::from_static("x-forwarded-for"),
     header::FORWARDED,

@@ -25,6 +25,7 @@ const HTTP_2: &[u8] = b"h2";
 const HTTP_1: &[u8] = b"http/1.1";
 
 /// How the API speaks TLS.
+#[derive(Clone)]
 pub struct ApiTls {
     /// Gives the certificate for each new connection, and may change it at any time.
     pub certificate: Arc<dyn ResolvesServerCert>,

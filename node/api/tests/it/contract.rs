@@ -3,6 +3,7 @@
 //! path is tried without anybody thinking of it.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use anyhow::{Context, ensure};
 use serde_json::{Map, Value};
@@ -97,6 +98,14 @@ impl Contract {
     /// Checks that a value has the fields of its schema and no others, all the way down.
     fn check(&self, schema: &Value, value: &Value, place: &str) -> anyhow::Result<()> {
         let schema = self.resolve(schema);
+        if ["type", "allOf", "oneOf"]
+            .iter()
+            .all(|word| schema[word].is_null())
+            && schema["description"].is_string()
+        {
+            // Documented as any value.
+            return Ok(());
+        }
         if let Some(forms) = schema["oneOf"].as_array() {
             let not_null = forms.iter().find(|form| form["type"] != "null");
             return match (value, not_null) {
@@ -154,13 +163,42 @@ impl Contract {
     }
 }
 
+/// Checks status and body of an answer against the document, if that has the path.
+pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyhow::Result<()> {
+    static CONTRACT: LazyLock<Contract> = LazyLock::new(|| Contract::read().expect("a document"));
+    let path = path.split('?').next().unwrap_or_default();
+    let is_meant = |template: &str| {
+        let mut pairs = template.split('/').zip(path.split('/'));
+        template.split('/').count() == path.split('/').count()
+            && pairs.all(|(part, given)| part == given || part.starts_with('{'))
+    };
+    let mut operations = CONTRACT.operations().into_iter();
+    let found = operations.find(|each| each.0.eq_ignore_ascii_case(method) && is_meant(each.1));
+    let Some((_, template, operation)) = found else {
+        return Ok(());
+    };
+    let documented = &operation["responses"][status.to_string()];
+    ensure!(
+        documented.is_object(),
+        "{method} {path}: {status} is not documented: {body}"
+    );
+    if status >= 400 {
+        let code = body["code"].as_str().unwrap_or_default();
+        ensure!(CONTRACT.codes().contains(code), "{method} {path}: {body}");
+    }
+    match &documented["content"]["application/json"]["schema"] {
+        Value::Null => Ok(()),
+        schema => CONTRACT.check(schema, body, template),
+    }
+}
+
 /// A value that the filled pool has something for.
 fn good_value(name: &str) -> String {
     match name {
         "address" => ALICE.into(),
         "worker" => "garage".into(),
         "hash" => "01".repeat(32),
-        "id" => "1".into(),
+        "id" | "group" | "contact" | "token" => "1".into(),
         other => panic!("no value for the part {other} of a path; name one here"),
     }
 }

@@ -1,15 +1,18 @@
 //! The API over real HTTP, against a ledger in memory that was filled by real commands.
 
 mod access;
+mod accounts;
 mod admin;
 mod answers;
 mod bans;
 mod books;
+mod browser;
 mod chain;
 mod contract;
 mod document;
 mod doubles;
 mod events;
+mod groups;
 mod health;
 mod hostile;
 mod lateness;
@@ -18,8 +21,10 @@ mod manners;
 mod members;
 mod metrics;
 mod miners;
+mod notices;
 mod numbers;
 mod owners;
+mod panel;
 mod probes;
 mod refusals;
 mod resources;

@@ -99,7 +99,7 @@ async fn the_page_runs_only_its_own_script_and_asks_only_the_nodes() -> anyhow::
         "{policy}"
     );
     assert!(
-        policy.ends_with("connect-src 'self' https://one.pool.example"),
+        policy.ends_with("connect-src 'self' ws://127.0.0.1:44325 https://one.pool.example"),
         "{policy}"
     );
     assert!(

@@ -1,23 +1,26 @@
-//! A running API over a cluster in memory, and commands that fill it.
+//! A running API over a cluster in memory.
+
+mod filling;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, ensure};
 use prometheus::Registry;
-use raftpool_api::{About, ApiConfig, ApiParts, ApiServer, ApiTls, Condition, SiteFile};
-use raftpool_ledger::command::{
-    BatchId, ChangeSettings, ConfirmPayout, CreditShares, OrphanBlock, Payee, RecordBlock,
-    RejectCount, RejectReason, ReservePayout, Scheme, Settings, SettleBlock, Share, SignPayout,
-    WorkerReport, command::Body,
+use raftpool_api::{
+    About, AccountParts, Accounts, ApiConfig, ApiParts, ApiServer, ApiTls, Condition, SiteFile,
 };
-use raftpool_ledger::testing::MemoryCluster;
-use raftpool_ledger::{Cluster, Outcome, compose};
+use raftpool_ledger::command::RejectReason;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::testing::{MemoryCluster, finalize_version};
+use raftpool_ledger::{Clock, Cluster, Outcome, compose};
+use raftpool_secrets::Keyring;
 use reqwest::{Response, StatusCode};
 use serde_json::Value;
 
 use crate::doubles::TestFacts;
 pub use crate::doubles::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
+use crate::notices::TestCourier;
 
 pub const ALICE: &str = "xet:alice";
 pub const BOB: &str = "xet:bob";
@@ -31,7 +34,44 @@ pub struct TestPool {
     pub server: ApiServer,
     pub registry: Registry,
     pub http: reqwest::Client,
+    pub accounts: Option<Accounts>,
+    pub courier: Arc<TestCourier>,
+    pub clock: Arc<MovableClock>,
+    pub issuer: Arc<TestIssuer>,
+    tls: Option<ApiTls>,
     sequence: AtomicU64,
+}
+
+/// What the nodes of one pool have in common.
+#[derive(Default)]
+struct Shared {
+    cluster: Arc<MemoryCluster>,
+    clock: Arc<MovableClock>,
+    issuer: Arc<TestIssuer>,
+    courier: Arc<TestCourier>,
+    keys: Option<Keyring>,
+    tls: Option<ApiTls>,
+}
+
+/// Stands at [`NOW_MS`] until a test moves it.
+#[derive(Default)]
+pub struct MovableClock(AtomicU64);
+
+impl MovableClock {
+    pub fn advance(&self, time_ms: u64) {
+        self.0.fetch_add(time_ms, Ordering::Relaxed);
+    }
+}
+
+impl Clock for MovableClock {
+    fn now_ms(&self) -> u64 {
+        NOW_MS + self.0.load(Ordering::Relaxed)
+    }
+}
+
+/// The keys of the accounts.
+pub fn keys() -> Keyring {
+    Keyring::parse(&Keyring::line(1, &[7; 32])).expect("one line of a key")
 }
 
 impl TestPool {
@@ -76,7 +116,56 @@ impl TestPool {
         miners: axum::Router,
         tls: Option<ApiTls>,
     ) -> anyhow::Result<Self> {
-        let cluster = Arc::new(MemoryCluster::new());
+        let shared = Shared {
+            tls,
+            ..Shared::default()
+        };
+        Self::start(shared, change, wrap, miners).await
+    }
+
+    /// A filled pool with accounts.
+    pub async fn with_accounts() -> anyhow::Result<Self> {
+        let first = Self::filled().await?;
+        first.propose(finalize_version(1))?;
+        let pool = first.beside(keys(), |_| {}, |cluster| cluster).await?;
+        Ok(Self {
+            sequence: first.sequence,
+            ..pool
+        })
+    }
+
+    /// Another node over the same books, with accounts under these keys.
+    pub async fn beside<C: Cluster>(
+        &self,
+        keys: Keyring,
+        change: impl FnOnce(&mut ApiConfig),
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+    ) -> anyhow::Result<Self> {
+        let shared = Shared {
+            cluster: self.cluster.clone(),
+            clock: self.clock.clone(),
+            issuer: self.issuer.clone(),
+            courier: self.courier.clone(),
+            keys: Some(keys),
+            tls: self.tls.clone(),
+        };
+        Self::start(shared, change, wrap, axum::Router::new()).await
+    }
+
+    async fn start<C: Cluster>(
+        shared: Shared,
+        change: impl FnOnce(&mut ApiConfig),
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+        miners: axum::Router,
+    ) -> anyhow::Result<Self> {
+        let Shared {
+            cluster,
+            clock,
+            issuer,
+            courier,
+            keys,
+            tls,
+        } = shared;
         let facts = Arc::new(TestFacts {
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
@@ -87,15 +176,26 @@ impl TestPool {
         // Tests ask far more often than people, and from one address.
         config.requests_per_minute_per_ip_max = 0;
         change(&mut config);
+        let accounts = keys.map(|keys| AccountParts {
+            keys: Arc::new(keys),
+            site_url: Some("https://pool.example".into()),
+            pool_name: about().pool_name,
+            courier: courier.clone(),
+            registry: registry.clone(),
+            // Other tests keep the processor busy.
+            hashing_nice: 0,
+        });
+        let accounts = accounts.map(Accounts::start).transpose()?;
         let parts = ApiParts {
             miners,
-            tls,
+            tls: tls.clone(),
+            accounts: accounts.clone(),
             cluster: wrap(cluster.clone()),
-            clock: Arc::new(TestClock),
+            clock: clock.clone(),
             registry: registry.clone(),
             live: facts.clone(),
             control: Arc::new(TestControl::default()),
-            issuer: Arc::new(TestIssuer::default()),
+            issuer: issuer.clone(),
             about: about(),
             site: SITE.to_vec(),
         };
@@ -107,6 +207,11 @@ impl TestPool {
             server,
             registry,
             http,
+            accounts,
+            courier,
+            clock,
+            issuer,
+            tls,
             sequence: AtomicU64::new(0),
         })
     }
@@ -185,7 +290,9 @@ impl TestPool {
     }
 
     pub fn propose(&self, body: Body) -> anyhow::Result<Outcome> {
-        let committed = self.cluster.propose_now(compose("test", NOW_MS, body))?;
+        let committed = self
+            .cluster
+            .propose_now(compose("test", self.clock.now_ms(), body))?;
         match committed.outcome {
             Outcome::Rejected(rejection) => anyhow::bail!("refused: {rejection}"),
             Outcome::SharesCredited { refused, .. } if !refused.is_empty() => {
@@ -193,170 +300,6 @@ impl TestPool {
             }
             outcome => Ok(outcome),
         }
-    }
-
-    pub fn set_up(&self) -> anyhow::Result<()> {
-        let settings = Settings {
-            network: "devnet".into(),
-            pool_address: "xet:pool".into(),
-            pplns_fee_bps: 100,
-            solo_fee_bps: 50,
-            pplns_window_milli: 2000,
-            pplns_offered: true,
-            solo_offered: true,
-            default_scheme: Scheme::Pplns as i32,
-            payout_threshold_atomic: 50_000,
-            payout_interval_ms: 60_000,
-            payout_payees_max: 255,
-            ..Settings::default()
-        };
-        let reason = "first settings".into();
-        self.propose(Body::ChangeSettings(ChangeSettings {
-            settings: Some(settings),
-            reason,
-        }))?;
-        Ok(())
-    }
-
-    pub fn credit(&self, miner: &str, worker: &str, difficulty: u64) -> anyhow::Result<()> {
-        let workers = vec![WorkerReport {
-            miner: miner.into(),
-            worker: worker.into(),
-            difficulty: 64,
-            rejects: vec![],
-        }];
-        let shares = vec![share(miner, worker, difficulty)];
-        self.propose(Body::CreditShares(CreditShares {
-            batch: self.batch(),
-            shares,
-            workers,
-        }))?;
-        Ok(())
-    }
-
-    pub fn reject(
-        &self,
-        miner: &str,
-        worker: &str,
-        reason: RejectReason,
-        count: u64,
-    ) -> anyhow::Result<()> {
-        let workers = vec![WorkerReport {
-            miner: miner.into(),
-            worker: worker.into(),
-            difficulty: 0,
-            rejects: vec![RejectCount {
-                reason: reason as i32,
-                count,
-            }],
-        }];
-        let batch = self.batch();
-        self.propose(Body::CreditShares(CreditShares {
-            batch,
-            shares: vec![],
-            workers,
-        }))?;
-        Ok(())
-    }
-
-    pub fn record_block(&self, number: u8) -> anyhow::Result<()> {
-        self.record_late_block(number, 0)
-    }
-
-    pub fn record_late_block(&self, number: u8, heights_late: u32) -> anyhow::Result<()> {
-        self.propose(Body::RecordBlock(RecordBlock {
-            hash: vec![number; 32],
-            height: 100 + u64::from(number),
-            share: Some(share(ALICE, "garage", 100)),
-            heights_late,
-            node_id: 1,
-        }))?;
-        Ok(())
-    }
-
-    /// A block that was expected to pay something, so that the journal has it.
-    pub fn record_block_worth(&self, number: u8, expected_atomic: u64) -> anyhow::Result<()> {
-        let mut found = share(ALICE, "garage", 100);
-        found.expected_reward_atomic = expected_atomic;
-        self.propose(Body::RecordBlock(RecordBlock {
-            hash: vec![number; 32],
-            height: 100 + u64::from(number),
-            share: Some(found),
-            heights_late: 0,
-            node_id: 1,
-        }))?;
-        Ok(())
-    }
-
-    pub fn settle_block(&self, number: u8, amount_atomic: u64) -> anyhow::Result<()> {
-        let (hash, topoheight) = (vec![number; 32], 200 + u64::from(number));
-        self.propose(Body::SettleBlock(SettleBlock {
-            hash,
-            amount_atomic,
-            topoheight,
-            ..SettleBlock::default()
-        }))?;
-        Ok(())
-    }
-
-    pub fn orphan_block(&self, number: u8) -> anyhow::Result<()> {
-        let reason = "not in the stable chain".into();
-        self.propose(Body::OrphanBlock(OrphanBlock {
-            hash: vec![number; 32],
-            reason,
-            keeps_weights: true,
-        }))?;
-        Ok(())
-    }
-
-    /// Reserves a payout; 1,000 of each debit are for the network's fee.
-    pub fn reserve(&self, payout_id: u64, debits: &[(&str, u64)]) -> anyhow::Result<()> {
-        let payees = debits.iter().map(|(address, debit_atomic)| Payee {
-            address: (*address).into(),
-            debit_atomic: *debit_atomic,
-            transfer_atomic: debit_atomic - 1_000,
-        });
-        self.propose(Body::ReservePayout(ReservePayout {
-            payout_id,
-            nonce: payout_id + 10,
-            payees: payees.collect(),
-            term: 1,
-            ..ReservePayout::default()
-        }))?;
-        Ok(())
-    }
-
-    /// Reserves and signs a payout; 1,000 of each debit are for the network's fee.
-    pub fn pay(&self, payout_id: u64, debits: &[(&str, u64)]) -> anyhow::Result<()> {
-        self.reserve(payout_id, debits)?;
-        self.propose(Body::SignPayout(SignPayout {
-            payout_id,
-            tx_hash: tx_hash(payout_id)?,
-            tx: b"signed bytes".to_vec(),
-            fee_atomic: 800,
-            reference_topoheight: 300,
-            term: 1,
-        }))?;
-        Ok(())
-    }
-
-    pub fn confirm(&self, payout_id: u64) -> anyhow::Result<()> {
-        self.propose(Body::ConfirmPayout(ConfirmPayout {
-            payout_id,
-            tx_hash: tx_hash(payout_id)?,
-            block_hash: vec![0xbb; 32],
-            topoheight: 301,
-        }))?;
-        Ok(())
-    }
-
-    fn batch(&self) -> Option<BatchId> {
-        let sequence = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
-        Some(BatchId {
-            node_id: 1,
-            epoch: 1,
-            sequence,
-        })
     }
 }
 
@@ -394,22 +337,4 @@ pub fn decimal(value: &Value) -> anyhow::Result<u128> {
         .as_str()
         .with_context(|| format!("{value} is not text"))?;
     Ok(text.parse()?)
-}
-
-fn tx_hash(payout_id: u64) -> anyhow::Result<Vec<u8>> {
-    Ok(vec![0xa0 + u8::try_from(payout_id)?; 32])
-}
-
-fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
-    Share {
-        miner: miner.into(),
-        worker: worker.into(),
-        scheme: Scheme::Pplns as i32,
-        difficulty,
-        network_difficulty: NETWORK_DIFFICULTY.to_be_bytes()[6..].to_vec(),
-        height: 100,
-        received_at_ms: NOW_MS,
-        expected_reward_atomic: 0,
-        listener_scheme: 0,
-    }
 }

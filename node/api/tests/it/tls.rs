@@ -18,6 +18,7 @@ use hyper::body::Incoming;
 use hyper::client::conn::http2::{self, SendRequest};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use raftpool_api::{ApiConfig, ApiTls};
+use raftpool_ledger::testing::finalize_version;
 use rcgen::{CertificateParams, KeyPair};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -30,7 +31,7 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::support::TestPool;
+use crate::support::{TestPool, keys};
 
 const NAME: &str = "pool.example";
 const DEADLINE: Duration = Duration::from_secs(20);
@@ -389,5 +390,19 @@ async fn only_pages_for_browsers_move_to_https() -> anyhow::Result<()> {
     let encrypted = scene.ask("/").await?;
     let hsts = "strict-transport-security: max-age=86400\r\n";
     assert!(encrypted.contains(hsts), "{encrypted}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn accounts_are_served_over_tls_and_not_beside_it() -> anyhow::Result<()> {
+    let mut scene = Scene::begin(|_| {}, 0).await?;
+    scene.pool.set_up()?;
+    scene.pool.propose(finalize_version(1))?;
+    scene.pool = scene.pool.beside(keys(), |_| {}, |cluster| cluster).await?;
+    let path = "/api/v1/account/service";
+    let answer = scene.ask(path).await?;
+    ensure!(answer.contains(r#""state":"on""#), "{answer}");
+    let plain = scene.pool.browser().with("host", NAME).get(path).await?;
+    assert_eq!(plain.expect(200)?["state"], "tls_required");
     Ok(())
 }

@@ -1,0 +1,178 @@
+//! Whose request it is: by the cookie of a session, or by an API token or a link as bearer token.
+//!
+//! What is found here decides what is shown. What is changed, the ledger judges again.
+
+use std::ops::Deref;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use raftpool_ledger::command::CredentialKind;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::users::{by_user, credential_hash, is_stepped_up};
+use raftpool_ledger::view::{Credential, LedgerView, User};
+use raftpool_ledger::{Rejection, StateError, UserRejection};
+
+use super::desk::refusal;
+use super::{Entrance, Visit};
+use crate::dto::account::Access;
+use crate::problem::{self, Problem};
+use crate::reading::At;
+
+/// A session that only reads tells the ledger so this often within the time that it may be idle.
+const TOUCHES_PER_IDLE_TIME: u64 = 6;
+
+/// A [`Visit`] with an open session, token or link, on the word of a majority.
+#[derive(Clone)]
+pub(crate) struct Caller {
+    pub(crate) user: u64,
+    pub(crate) name: String,
+    /// What the ledger knows the session, token or link by.
+    pub(crate) hash: [u8; 32],
+    pub(crate) access: Access,
+    /// The account, as it was when the request came.
+    pub(crate) record: User,
+    pub(crate) credential: Credential,
+    pub(super) now_ms: u64,
+    visit: Visit,
+}
+
+impl Deref for Caller {
+    type Target = Visit;
+
+    fn deref(&self) -> &Visit {
+        &self.visit
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Caller {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+        let visit = Visit::from_request_parts(parts, state).await?;
+        let Some(caller) = Self::find(&visit).await? else {
+            let detail = "there is no session, token or link, or it is over: log in";
+            return Err(Problem::new(problem::LOGIN_REQUIRED, detail));
+        };
+        if parts.method.is_safe() {
+            caller.touch().await;
+        } else if let Access::ReadOnlyToken | Access::Link = caller.access {
+            let detail = "this token or link only reads";
+            return Err(Problem::new(problem::FORBIDDEN, detail));
+        }
+        Ok(caller)
+    }
+}
+
+impl Caller {
+    /// Who is logged in, on a path that is served without accounts as well. A cookie that came with a
+    /// request of another site counts as none.
+    pub(crate) async fn logged_in(parts: &Parts) -> Result<Option<Self>, Problem> {
+        let Ok(visit) = Visit::of(parts) else {
+            return Ok(None);
+        };
+        let caller = Self::find(&visit).await?;
+        Ok(caller.filter(|caller| caller.access == Access::Session))
+    }
+
+    /// A bearer token goes before a cookie: who is logged in may open somebody else's link.
+    pub(super) async fn find(visit: &Visit) -> Result<Option<Self>, Problem> {
+        let desk = &visit.desk;
+        let bearer = bearer(visit).filter(|_| desk.entrance == Entrance::Public);
+        let Some(hash) = bearer.or_else(|| visit.cookie()).map(credential_hash) else {
+            return Ok(None);
+        };
+        // It may have been opened or ended at another node a moment ago.
+        desk.confirm().await?;
+        let found = desk.look(move |view, now_ms| Ok((view.authenticate(&hash, now_ms)?, now_ms)));
+        let (Some((record, credential)), now_ms) = found.await? else {
+            return Ok(None);
+        };
+        let access = match (credential.kind(), bearer) {
+            (kind, None) if kind == desk.entrance.session_kind() => Access::Session,
+            (CredentialKind::ApiToken, Some(_)) if credential.is_read_only => Access::ReadOnlyToken,
+            (CredentialKind::ApiToken, Some(_)) => Access::Token,
+            (CredentialKind::ReadLink, Some(_)) => Access::Link,
+            _ => return Ok(None),
+        };
+        Ok(Some(Self {
+            user: record.id,
+            name: record.name.clone(),
+            visit: visit.clone(),
+            hash,
+            access,
+            record,
+            credential,
+            now_ms,
+        }))
+    }
+
+    /// Refuses a read-only link, which is given to other people.
+    pub(crate) fn no_link(&self) -> Result<(), Problem> {
+        let detail = "a link shows addresses, groups and workers, and nothing else";
+        match self.access {
+            Access::Link => Err(Problem::new(problem::FORBIDDEN, detail)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses tokens and links.
+    pub(crate) fn session_only(&self) -> Result<(), Problem> {
+        match self.access {
+            Access::Session => Ok(()),
+            _ => Err(refusal(&Rejection::User(UserRejection::SessionNeeded))),
+        }
+    }
+
+    /// Refuses all but a session whose holder has just shown who he is.
+    pub(crate) fn stepped_up(&self) -> Result<(), Problem> {
+        self.session_only()?;
+        match is_stepped_up(&self.credential, self.now_ms) {
+            true => Ok(()),
+            false => Err(refusal(&Rejection::User(UserRejection::StepUpNeeded))),
+        }
+    }
+
+    /// Proposes a change of the account; gives its log index.
+    pub(crate) async fn change(&self, change: Change) -> Result<u64, Problem> {
+        self.desk.propose(by_user(&self.hash, change)).await
+    }
+
+    /// Reads the ledger in the lane of accounts.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        min_index: Option<u64>,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send + 'static,
+    ) -> Result<At<T>, Problem> {
+        self.desk.reader.read(min_index, query).await
+    }
+
+    /// The same with the account as it is at the moment of that read.
+    pub(super) async fn read_own<T: Send + 'static>(
+        &self,
+        min_index: Option<u64>,
+        query: impl FnOnce(&LedgerView<'_>, &Self) -> Result<T, StateError> + Send + 'static,
+    ) -> Result<At<T>, Problem> {
+        let caller = self.clone();
+        let read = self.read(min_index, move |view| {
+            let record = view.user(caller.user)?;
+            let found = record.map(|record| query(view, &Self { record, ..caller }));
+            found.transpose()
+        });
+        read.await?.or_not_found(|| "the account is deleted".into())
+    }
+
+    async fn touch(&self) {
+        let unused_ms = self.now_ms.saturating_sub(self.credential.used_at_ms);
+        let idle_ms = self.credential.idle_ms;
+        if idle_ms > 0 && unused_ms > idle_ms / TOUCHES_PER_IDLE_TIME {
+            // The answer does not hang on it, and the next read tries again.
+            let _ = self.change(Change::Touch(true)).await;
+        }
+    }
+}
+
+/// Other schemes are left alone: a proxy in front may ask for a password of its own.
+fn bearer(visit: &Visit) -> Option<&str> {
+    let (scheme, token) = visit.header("authorization")?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}

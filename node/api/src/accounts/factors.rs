@@ -1,0 +1,140 @@
+//! Changing the password, the authenticator app, and the recovery codes.
+
+use axum::Json;
+use axum::response::Response;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::{RecoveryCodes, SetTotp};
+use raftpool_secrets::{Purpose, recovery, totp};
+
+use super::{Caller, bad_field};
+use crate::dto::account::{NewPassword, NewTotp, RecoveryCodesMade, TotpOffer};
+use crate::parameters::Asked;
+use crate::private::{Given, created, done, of_body};
+use crate::problem::Problem;
+
+/// Changes the password, and ends all other sessions.
+#[utoipa::path(
+    put,
+    path = "/api/v1/account/password",
+    tag = "accounts",
+    request_body = NewPassword,
+    responses((status = 204, description = "It is changed")),
+    security(("cookie" = []))
+)]
+pub(super) async fn change_password(
+    _: Asked,
+    caller: Caller,
+    body: Given<NewPassword>,
+) -> Result<Response, Problem> {
+    caller.stepped_up()?;
+    caller.attempt()?;
+    let (desk, typed) = (&caller.desk, of_body(body)?.password);
+    let sealed = desk
+        .accounts
+        .seal_password(&*desk.issuer, caller.user, &caller.name, &typed);
+    let change = Change::SetPassword(sealed.await?);
+    Ok(done(caller.change(change).await?))
+}
+
+/// A secret for an authenticator app.
+///
+/// Nothing changes until it is sent back with a code.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/totp",
+    tag = "accounts",
+    responses((status = 200, description = "A new secret", body = TotpOffer)),
+    security(("cookie" = []))
+)]
+pub(super) async fn offer_totp(_: Asked, caller: Caller) -> Result<Json<TotpOffer>, Problem> {
+    caller.stepped_up()?;
+    let secret = &caller.desk.issuer.random()[..totp::SECRET_BYTES];
+    Ok(Json(TotpOffer {
+        secret: totp::text_of(secret),
+        uri: totp::uri(secret, &caller.pool_name(), &caller.name),
+    }))
+}
+
+/// Sets an authenticator app up, in place of the one before, and ends all other sessions.
+#[utoipa::path(
+    put,
+    path = "/api/v1/account/totp",
+    tag = "accounts",
+    request_body = NewTotp,
+    responses((status = 201, description = "Log-ins need its codes", body = RecoveryCodesMade)),
+    security(("cookie" = []))
+)]
+pub(super) async fn set_totp(
+    _: Asked,
+    caller: Caller,
+    body: Given<NewTotp>,
+) -> Result<Response, Problem> {
+    let (desk, given) = (&caller.desk, of_body(body)?);
+    let secret = totp::secret_of(&given.secret);
+    let secret = secret.ok_or_else(|| bad_field("secret", "give it as it was offered"))?;
+    let step = totp::step_of(&secret, &given.code, desk.clock.now_ms());
+    let why = "it is not what the app should show now; check the secret and the device's clock";
+    let step = step.ok_or_else(|| bad_field("code", why))?;
+    let change = |recovery_codes| {
+        Change::SetTotp(SetTotp {
+            sealed_secret: desk.seal(Purpose::TOTP, caller.user, &secret),
+            step,
+            recovery_codes,
+        })
+    };
+    add_factor(&caller, change).await
+}
+
+/// Takes the authenticator app away.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/account/totp",
+    tag = "accounts",
+    responses((status = 204, description = "Its codes count no more")),
+    security(("cookie" = []))
+)]
+pub(super) async fn remove_totp(_: Asked, caller: Caller) -> Result<Response, Problem> {
+    Ok(done(caller.change(Change::RemoveTotp(true)).await?))
+}
+
+/// Makes recovery codes in place of those before.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/recovery-codes",
+    tag = "accounts",
+    responses((status = 201, description = "The codes", body = RecoveryCodesMade)),
+    security(("cookie" = []))
+)]
+pub(super) async fn renew_recovery_codes(_: Asked, caller: Caller) -> Result<Response, Problem> {
+    let (texts, codes) = draw_codes(&caller);
+    let index = caller.change(Change::SetRecoveryCodes(codes)).await?;
+    Ok(told(index, texts))
+}
+
+/// Adds a second factor, in one command with recovery codes when the account has none.
+pub(super) async fn add_factor(
+    caller: &Caller,
+    change: impl FnOnce(Option<RecoveryCodes>) -> Change,
+) -> Result<Response, Problem> {
+    let has_none = caller.record.recovery_code_hashes.is_empty();
+    let (texts, codes) = has_none.then(|| draw_codes(caller)).unzip();
+    let index = caller.change(change(codes)).await?;
+    Ok(told(index, texts.unwrap_or_default()))
+}
+
+fn draw_codes(caller: &Caller) -> (Vec<String>, RecoveryCodes) {
+    let draw = |_| {
+        let (text, hash) = recovery::make(&caller.user.to_be_bytes(), caller.desk.issuer.random());
+        (text, hash.to_vec())
+    };
+    let (texts, hashes) = (0..recovery::CODES).map(draw).unzip();
+    (texts, RecoveryCodes { hashes })
+}
+
+fn told(index: u64, recovery_codes: Vec<String>) -> Response {
+    let made = RecoveryCodesMade {
+        index,
+        recovery_codes,
+    };
+    created(index, &made)
+}

@@ -1,0 +1,173 @@
+//! API tokens and read-only links: random texts that the books know by their hashes, as sessions.
+
+use axum::response::Response;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::{CredentialKind, NewCredential};
+use raftpool_ledger::users::{credential_hash, credential_id};
+
+use super::{ACCOUNT_SECRET_PREFIXES, Caller, Desk, bad_field};
+use crate::dto::account::{AccountKeyMade, MakeAccountLink, MakeAccountToken};
+use crate::naming;
+use crate::parameters::places::{Named, places};
+use crate::parameters::{Asked, text_like};
+use crate::private::{Given, created, done, of_body};
+use crate::problem::{self, Problem};
+
+places! {
+    /// A session, token, link or passkey.
+    OfCredential: String as u64 = id_of {
+        /// Its id: 16 hex digits.
+        id: text_like("^[0-9A-Fa-f]{16}$", None),
+    }
+}
+
+/// Makes an API token, which is told in this answer and never again.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/tokens",
+    tag = "accounts",
+    request_body = MakeAccountToken,
+    responses((status = 201, description = "The token is made", body = AccountKeyMade)),
+    security(("cookie" = []))
+)]
+pub(super) async fn make_account_token(
+    _: Asked,
+    caller: Caller,
+    body: Given<MakeAccountToken>,
+) -> Result<Response, Problem> {
+    make(&caller, CredentialKind::ApiToken, of_body(body)?).await
+}
+
+/// Ends an API token.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/account/tokens/{id}",
+    tag = "accounts",
+    params(OfCredential),
+    responses((status = 204, description = "It lets nobody in any more")),
+    security(("cookie" = []))
+)]
+pub(super) async fn revoke_account_token(
+    Named(id): Named<OfCredential>,
+    _: Asked,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    end(&caller, id, &[CredentialKind::ApiToken], "token").await
+}
+
+/// Makes a read-only link, which is told in this answer and never again.
+///
+/// Its page is `/account/shared#` and the secret.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/links",
+    tag = "accounts",
+    request_body = MakeAccountLink,
+    responses((status = 201, description = "The link is made", body = AccountKeyMade)),
+    security(("cookie" = []))
+)]
+pub(super) async fn make_account_link(
+    _: Asked,
+    caller: Caller,
+    body: Given<MakeAccountLink>,
+) -> Result<Response, Problem> {
+    let link = of_body(body)?;
+    let wanted = MakeAccountToken {
+        label: link.label,
+        is_read_only: true,
+        expires_at_ms: link.expires_at_ms,
+    };
+    make(&caller, CredentialKind::ReadLink, wanted).await
+}
+
+/// Ends a read-only link.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/account/links/{id}",
+    tag = "accounts",
+    params(OfCredential),
+    responses((status = 204, description = "It shows nothing any more")),
+    security(("cookie" = []))
+)]
+pub(super) async fn revoke_account_link(
+    Named(id): Named<OfCredential>,
+    _: Asked,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    end(&caller, id, &[CredentialKind::ReadLink], "link").await
+}
+
+/// 256 bits behind a beginning that says what they are, and what the ledger gets of them.
+pub(super) fn draw(desk: &Desk, kind: CredentialKind) -> (String, NewCredential) {
+    let [session, token, link] = ACCOUNT_SECRET_PREFIXES;
+    let prefix = match kind {
+        CredentialKind::ApiToken => token,
+        CredentialKind::ReadLink => link,
+        _ => session,
+    };
+    let text = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(desk.issuer.random()));
+    let credential = NewCredential {
+        kind: kind.into(),
+        hash: credential_hash(&text).to_vec(),
+        ..NewCredential::default()
+    };
+    (text, credential)
+}
+
+/// Ends what has this id, if it is of one of these kinds.
+pub(super) async fn end(
+    caller: &Caller,
+    id: u64,
+    kinds: &[CredentialKind],
+    what: &str,
+) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let mut known = caller.record.credentials.iter();
+    if !known.any(|known| known.id == id && kinds.contains(&known.kind())) {
+        return Err(not_found(what, id));
+    }
+    Ok(done(caller.change(Change::EndCredential(id)).await?))
+}
+
+pub(super) fn not_found(what: &str, id: u64) -> Problem {
+    let detail = format!("the account has no {what} {}", text_of(id));
+    Problem::new(problem::NOT_FOUND, detail)
+}
+
+pub(super) fn text_of(id: u64) -> String {
+    format!("{id:016x}")
+}
+
+async fn make(
+    caller: &Caller,
+    kind: CredentialKind,
+    wanted: MakeAccountToken,
+) -> Result<Response, Problem> {
+    // The ledger would take zero for "never".
+    if wanted.expires_at_ms.is_some_and(|end| end <= caller.now_ms) {
+        let why = "must lie in the future, in milliseconds since 1970; null is never";
+        return Err(bad_field("expires_at_ms", why));
+    }
+    let (secret, credential) = draw(&caller.desk, kind);
+    let id = text_of(credential_id(&credential.hash));
+    let credential = NewCredential {
+        label: naming::label(&wanted.label)?,
+        expires_at_ms: wanted.expires_at_ms.unwrap_or(0),
+        is_read_only: wanted.is_read_only,
+        ..credential
+    };
+    let index = caller.change(Change::MakeCredential(credential)).await?;
+    Ok(created(index, &AccountKeyMade { index, id, secret }))
+}
+
+/// The text is not repeated: it may be the secret instead of its id.
+fn id_of(text: String) -> Result<u64, Problem> {
+    let mut bytes = [0; 8];
+    hex::decode_to_slice(text, &mut bytes).map_err(|_| {
+        let detail = "an id is 16 hex digits, as /api/v1/account/security lists them";
+        Problem::new(problem::BAD_PATH, detail)
+    })?;
+    Ok(u64::from_be_bytes(bytes))
+}

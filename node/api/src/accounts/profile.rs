@@ -1,0 +1,268 @@
+//! An account as a whole: registering it, looking at it, taking its data along, deleting it.
+
+use axum::Json;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{CredentialKind, RegisterUser, Registration, Role, UserState};
+use raftpool_ledger::operators::role_name;
+use raftpool_ledger::users::{by_user, is_open};
+use raftpool_ledger::view::Credential;
+use raftpool_secrets::{Purpose, password};
+
+use super::keys::text_of;
+use super::sessions::{NewSession, logged_out};
+use super::{Caller, Entrance, Visit, addresses, name_of, random_id, reset, short_id};
+use crate::dto::account::{
+    Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
+    AccountSecurity, AccountService, AccountServiceState, AccountSession, LoggedIn,
+    RegisterAccount,
+};
+use crate::number::time_ms;
+use crate::parameters::Asked;
+use crate::private::{Given, created, not_kept, of_body};
+use crate::problem::{self, Problem};
+use crate::reading::At;
+use crate::{groups, notices};
+
+/// Whether accounts can be used here, and whether the request is logged in.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/service",
+    tag = "accounts",
+    responses((status = 200, description = "Also when accounts are off", body = AccountService))
+)]
+pub(super) async fn account_service(
+    _: Asked,
+    visit: Result<Visit, Problem>,
+) -> Result<Json<AccountService>, Problem> {
+    let state = match &visit {
+        Ok(_) => AccountServiceState::On,
+        Err(why) if why.is(problem::ACCOUNTS_OFF) => AccountServiceState::Off,
+        Err(why) if why.is(problem::NOT_FINALIZED) => AccountServiceState::NotFinalized,
+        Err(why) if why.is(problem::TLS_REQUIRED) => AccountServiceState::TlsRequired,
+        Err(why) => return Err(why.clone()),
+    };
+    let mut service = AccountService {
+        state,
+        is_registration_open: false,
+        can_reset_by_mail: false,
+        password_chars_min: password::CHARS_MIN,
+        is_logged_in: false,
+    };
+    let Ok(visit) = visit else {
+        return Ok(Json(service));
+    };
+    service.is_logged_in = Caller::find(&visit).await?.is_some();
+    if visit.desk.entrance == Entrance::Public {
+        let settings = visit.desk.look(|view, _| view.settings()).await?;
+        service.is_registration_open =
+            settings.is_some_and(|settings| settings.registration() != Registration::Closed);
+        service.can_reset_by_mail = reset::can_mail(&visit.desk);
+    }
+    Ok(Json(service))
+}
+
+/// Registers an account, and logs in.
+///
+/// It needs neither a mailbox nor a wallet.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account",
+    tag = "accounts",
+    request_body = RegisterAccount,
+    responses((status = 201, description = "The account is made", body = LoggedIn))
+)]
+pub(super) async fn register_account(
+    _: Asked,
+    visit: Visit,
+    body: Given<RegisterAccount>,
+) -> Result<Response, Problem> {
+    visit.attempt()?;
+    let (desk, given) = (&visit.desk, of_body(body)?);
+    let name = name_of(&given.name)?;
+    desk.confirm().await?;
+    let miner = match given.address.filter(|typed| !typed.trim().is_empty()) {
+        Some(typed) => Some(addresses::with_work(desk, &typed).await?),
+        None => None,
+    };
+    let user_id = random_id(&*desk.issuer);
+    let session = NewSession::make(&visit, user_id).await?;
+    let mut command = RegisterUser {
+        user_id,
+        name: name.clone(),
+        sealed_password: desk.seal(Purpose::PASSWORD, user_id, &password::decoy()),
+        network_hash: desk.network_hash(visit.ip),
+        time_zone: given.time_zone.and_then(known_zone).unwrap_or_default(),
+        session: Some(session.credential.clone()),
+    };
+    // What would be refused anyway is not worth a hash.
+    if let Some(rejection) = desk.refusal_of(Body::RegisterUser(command.clone())).await? {
+        return Err(desk.refused(&rejection));
+    }
+    let sealed = desk
+        .accounts
+        .seal_password(&*desk.issuer, user_id, &name, &given.password);
+    command.sealed_password = sealed.await?;
+    let mut index = desk.propose(Body::RegisterUser(command)).await?;
+    tracing::info!(account = user_id, index, "an account was registered");
+    let user = desk.look(move |view, _| view.user(user_id)).await?;
+    if user.is_some_and(|user| user.state() == UserState::Pending) {
+        let waiting = LoggedIn {
+            index,
+            name,
+            expires_at_ms: None,
+        };
+        return Ok(created(index, &waiting));
+    }
+    if let Some(miner) = miner {
+        // The account is there whatever comes of this, and its page shows what it follows.
+        let following = by_user(&session.credential.hash, addresses::following(miner));
+        index = desk.propose(following).await.unwrap_or(index);
+    }
+    Ok(session.opened(&visit, index, name))
+}
+
+/// The account of the session, token or link.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account",
+    tag = "accounts",
+    responses((status = 200, description = "As of the index it names", body = At<AccountOverview>)),
+    security(("account" = []))
+)]
+pub(super) async fn account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
+    let read = caller.read_own(asked.min_index, |_, caller| Ok(overview(caller)));
+    Ok(not_kept(read.await?))
+}
+
+/// Factors, sessions, API tokens and links of the account.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/security",
+    tag = "accounts",
+    responses((status = 200, description = "As of the index it names", body = At<AccountSecurity>)),
+    security(("cookie" = []))
+)]
+pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let read = caller.read_own(asked.min_index, |_, caller| Ok(security(caller)));
+    Ok(not_kept(read.await?))
+}
+
+/// What the pool keeps of the account, as a file.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/export",
+    tag = "accounts",
+    responses((status = 200, description = "As of the index it names", body = At<AccountExport>)),
+    security(("cookie" = []))
+)]
+pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
+    caller.stepped_up()?;
+    let read = caller.read_own(asked.min_index, |view, caller| {
+        Ok(AccountExport {
+            account: overview(caller),
+            security: security(caller),
+            groups: groups::exported(view, &caller.record)?,
+            notices: notices::exported(view, &caller.record)?,
+        })
+    });
+    let mut response = not_kept(read.await?);
+    let file = HeaderValue::from_static("attachment; filename=\"raftpool-account.json\"");
+    response
+        .headers_mut()
+        .insert(header::CONTENT_DISPOSITION, file);
+    Ok(response)
+}
+
+/// Deletes the account with its groups and contacts.
+///
+/// Its addresses go on to earn and to be paid.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/account",
+    tag = "accounts",
+    responses((status = 204, description = "It is deleted")),
+    security(("cookie" = []))
+)]
+pub(super) async fn delete_account(_: Asked, caller: Caller) -> Result<Response, Problem> {
+    let index = caller.change(Change::DeleteUser(true)).await?;
+    tracing::info!(account = caller.user, index, "an account was deleted");
+    Ok(logged_out(&caller, index))
+}
+
+/// The browser names it unasked, so one that is not known is no reason to refuse.
+fn known_zone(name: String) -> Option<String> {
+    let zone = jiff::tz::TimeZone::get(name.trim()).ok()?;
+    zone.iana_name().map(str::to_owned)
+}
+
+fn overview(caller: &Caller) -> AccountOverview {
+    let user = &caller.record;
+    let shows_role = user.role() != Role::None && caller.access == Access::Session;
+    let addresses = user.addresses.iter().map(|followed| AccountAddress {
+        address: followed.miner.clone(),
+        is_owned: followed.is_owned,
+    });
+    AccountOverview {
+        // Who knows the name can keep its password locked.
+        name: match caller.access {
+            Access::Link => caller.credential.label.clone(),
+            _ => user.name.clone(),
+        },
+        created_at_ms: user.registered_at_ms,
+        role: shows_role.then(|| role_name(user.role()).to_owned()),
+        access: caller.access,
+        addresses: addresses.collect(),
+    }
+}
+
+fn security(caller: &Caller) -> AccountSecurity {
+    let user = &caller.record;
+    let open = |kind| {
+        let all = user.credentials.iter();
+        all.filter(move |known| known.kind() == kind && is_open(known, caller.now_ms))
+    };
+    let sessions = open(CredentialKind::Session).chain(open(CredentialKind::PanelSession));
+    let passkeys = user.passkeys.iter().map(|passkey| AccountPasskey {
+        id: text_of(short_id(&passkey.credential_id)),
+        label: passkey.label.clone(),
+        created_at_ms: passkey.made_at_ms,
+    });
+    AccountSecurity {
+        has_totp: !user.sealed_totp.is_empty(),
+        recovery_codes_left: user.recovery_code_hashes.len(),
+        passkeys: passkeys.collect(),
+        sessions: sessions.map(|known| session(caller, known)).collect(),
+        tokens: open(CredentialKind::ApiToken).map(key).collect(),
+        links: open(CredentialKind::ReadLink).map(key).collect(),
+    }
+}
+
+fn session(caller: &Caller, known: &Credential) -> AccountSession {
+    let (keys, user) = (caller.desk.keys(), caller.user.to_be_bytes());
+    AccountSession {
+        id: text_of(known.id),
+        is_current: known.id == caller.credential.id,
+        is_panel: known.kind() == CredentialKind::PanelSession,
+        // A session can be seen and ended also when its key has left the key file.
+        client: match keys.open(Purpose::CLIENT, &user, &known.sealed_origin) {
+            Ok(ip) => format!("{}, {}", known.label, String::from_utf8_lossy(&ip)),
+            Err(_) => known.label.clone(),
+        },
+        created_at_ms: known.made_at_ms,
+        expires_at_ms: known.expires_at_ms,
+    }
+}
+
+fn key(known: &Credential) -> AccountKey {
+    AccountKey {
+        id: text_of(known.id),
+        label: known.label.clone(),
+        is_read_only: known.is_read_only,
+        created_at_ms: known.made_at_ms,
+        expires_at_ms: time_ms(known.expires_at_ms),
+    }
+}

@@ -1,0 +1,153 @@
+//! Checks what somebody gives to show who he is, for a log-in, a step-up or a reset.
+//!
+//! A wrong guess is in the log before it is answered, so that all nodes count together. A name without
+//! an account, a wrong password and a locked one cost the same hash, take the same time, and get the same
+//! words.
+
+use std::time::Duration;
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{NoteFailedLogIn, Proof};
+use raftpool_ledger::users::{has_second_factor, locked_until_ms};
+use raftpool_ledger::view::User;
+use raftpool_ledger::{Rejection, UserRejection};
+use raftpool_secrets::{Purpose, password, recovery, totp};
+
+use super::{Desk, Visit, bad_field, passkeys};
+use crate::dto::account::{Factors, PasskeyAssertion};
+use crate::problem::{self, Problem};
+
+/// Least time from the hash of a wrong password to its answer. It hides the commit that only a name with
+/// an account causes.
+const WRONG_ANSWER_TIME: Duration = Duration::from_millis(400);
+
+/// Checks factors against an account, or against none when the name has none.
+pub(super) async fn check(
+    visit: &Visit,
+    user: Option<User>,
+    factors: Factors,
+) -> Result<(User, Proof), Problem> {
+    let has_password = factors.passkey.is_none();
+    let user = match (has_password, factors.password) {
+        (false, _) => user.ok_or_else(passkeys::unknown)?,
+        (true, Some(typed)) => check_password(visit, user, typed).await?,
+        (true, None) => return Err(bad_field("password", "give it, or a passkey")),
+    };
+    let proof = second_factor(visit, &user, factors.code, factors.passkey).await?;
+    Ok((
+        user,
+        Proof {
+            has_password,
+            ..proof
+        },
+    ))
+}
+
+/// Checks a passkey or a code; refuses when the account wants one and none is given.
+pub(super) async fn second_factor(
+    visit: &Visit,
+    user: &User,
+    code: Option<String>,
+    passkey: Option<PasskeyAssertion>,
+) -> Result<Proof, Problem> {
+    let mut proof = Proof {
+        secrets_version: user.secrets_version,
+        ..Proof::default()
+    };
+    if let Some(assertion) = passkey {
+        proof.passkey = Some(passkeys::check(visit, user, &assertion).await?);
+    } else if has_second_factor(user) {
+        let code = code.filter(|code| !code.trim().is_empty());
+        let code = code.ok_or_else(|| second_factor_required(user))?;
+        match recovery::hash_of(&user.id.to_be_bytes(), &code).map(Vec::from) {
+            Some(hash) if user.recovery_code_hashes.contains(&hash) => {
+                proof.recovery_code_hash = hash
+            }
+            None if !user.sealed_totp.is_empty() => {
+                proof.totp_step = check_totp(visit, user, &code).await?
+            }
+            _ => return Err(wrong("the recovery code is wrong, or was used before")),
+        }
+    }
+    Ok(proof)
+}
+
+pub(super) fn wrong(detail: impl Into<String>) -> Problem {
+    Problem::new(problem::LOGIN_WRONG, detail)
+}
+
+/// Gives the account as it is afterwards.
+async fn check_password(visit: &Visit, user: Option<User>, typed: String) -> Result<User, Problem> {
+    let desk = &visit.desk;
+    let stored = match &user {
+        Some(user) => desk.open(Purpose::PASSWORD, user.id, &user.sealed_password)?,
+        None => password::decoy(),
+    };
+    let hashing = &desk.accounts.hashing;
+    let is_right = hashing.run(move |hasher| hasher.matches(&typed, &stored));
+    let is_right = is_right.await?;
+    let answer_time = tokio::time::sleep(WRONG_ANSWER_TIME);
+    match user {
+        Some(checked) if is_right => {
+            // Guesses that waited for the thread before this one may have locked it meanwhile.
+            let present = desk.look(move |view, now_ms| {
+                Ok(view.user(checked.id)?.filter(|user| {
+                    user.sealed_password == checked.sealed_password
+                        && locked_until_ms(user.password_lock, now_ms).is_none()
+                }))
+            });
+            if let Some(user) = present.await? {
+                return Ok(user);
+            }
+        }
+        Some(user) => drop(note_failure(desk, user.id, false).await?),
+        None => {}
+    }
+    answer_time.await;
+    Err(wrong(
+        "the name or the password is wrong; after many wrong tries even the right password has to \
+         wait, 15 minutes at most",
+    ))
+}
+
+/// Gives the step of the code.
+async fn check_totp(visit: &Visit, user: &User, typed: &str) -> Result<u64, Problem> {
+    let desk = &visit.desk;
+    if let Some(until_ms) = locked_until_ms(user.code_lock, desk.now_ms().await?) {
+        return Err(desk.refused(&Rejection::User(UserRejection::Locked { until_ms })));
+    }
+    let secret = desk.open(Purpose::TOTP, user.id, &user.sealed_totp)?;
+    // Not by the ledger's time, which one fast clock may have put ahead of every phone.
+    match totp::step_of(&secret, typed, desk.clock.now_ms()) {
+        Some(step) if step > user.totp_step => Ok(step),
+        Some(_) => Err(wrong("this code was used before: wait for the next one")),
+        None => Err(match note_failure(desk, user.id, true).await? {
+            Some(rejection) => desk.refused(&rejection),
+            None => wrong("the code is wrong; check the clock of the device that shows it"),
+        }),
+    }
+}
+
+/// In a task of its own, so that a guess counts also when the guesser hangs up.
+async fn note_failure(
+    desk: &Desk,
+    user_id: u64,
+    is_code: bool,
+) -> Result<Option<Rejection>, Problem> {
+    let body = Body::NoteFailedLogIn(NoteFailedLogIn { user_id, is_code });
+    let desk = desk.clone();
+    let noted = tokio::spawn(async move { desk.submit(body).await }).await;
+    let stopping = |_| Problem::new(problem::BUSY, "the node is about to stop: ask another one");
+    Ok(noted.map_err(stopping)??.err())
+}
+
+fn second_factor_required(user: &User) -> Problem {
+    let detail = match (user.sealed_totp.is_empty(), user.passkeys.is_empty()) {
+        (true, _) => "use a passkey, or give a recovery code",
+        (false, true) => "give the code of the authenticator app, or a recovery code",
+        (false, false) => {
+            "use a passkey, or give the code of the authenticator app or a recovery code"
+        }
+    };
+    Problem::new(problem::SECOND_FACTOR_REQUIRED, detail)
+}

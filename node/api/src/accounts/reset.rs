@@ -1,0 +1,262 @@
+//! A forgotten password, replaced on the word of an owned address's wallet or of a confirmed mailbox.
+//!
+//! Either stands in for the password and never for the second factor, and neither logs in.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::reset_password::By;
+use raftpool_ledger::command::{Channel, CountMessage, ResetPassword};
+use raftpool_ledger::view::{Contact, User};
+use raftpool_secrets::Purpose;
+
+use super::{Desk, Visit, addresses, bad_field, first_bytes, name_of, proof};
+use crate::app::App;
+use crate::dto::account::{AskResetMail, PasswordReset, WalletProof};
+use crate::notices::{Letter, Receiver, Way};
+use crate::owners::{self, Aim};
+use crate::parameters::Asked;
+use crate::private::{Given, done, of_body};
+use crate::problem::{self, Problem};
+
+const LINK: Purpose = Purpose("password reset");
+/// How long a link is good.
+const GOOD_FOR_MS: u64 = 1_800_000;
+
+/// What the link of a mail says, under a keyed hash.
+struct Link {
+    user: u64,
+    contact: u64,
+    /// Rises with the reset, so that the link works once.
+    secrets_version: u64,
+    expires_at_ms: u64,
+}
+
+/// Sends a link that resets the password to the confirmed mailboxes of an account.
+///
+/// The answer comes before the name is looked up, and is the same for every name.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/reset-mail",
+    tag = "accounts",
+    request_body = AskResetMail,
+    responses((status = 202, description = "If there is such a mailbox, a mail is on its way"))
+)]
+pub(super) async fn ask_reset_mail(
+    _: Asked,
+    visit: Visit,
+    body: Given<AskResetMail>,
+) -> Result<StatusCode, Problem> {
+    visit.attempt()?;
+    let name = name_of(&of_body(body)?.name)?;
+    if !can_mail(&visit.desk) {
+        let detail = "this pool sends no mail: sign with the wallet of an address that the account \
+                      owns, or ask the pool's operator";
+        return Err(Problem::new(problem::REFUSED, detail));
+    }
+    visit.desk.confirm().await?;
+    let place = Arc::clone(&visit.desk.mailings).try_acquire_owned();
+    let place = place.map_err(|_| Problem::new(problem::BUSY, "try again in a moment"))?;
+    tokio::spawn(async move {
+        if let Err(problem) = mail_all(&visit, name).await {
+            tracing::warn!(
+                why = problem.detail(),
+                "a mail to reset a password was not sent"
+            );
+        }
+        drop(place);
+    });
+    Ok(StatusCode::ACCEPTED)
+}
+
+/// Replaces a forgotten password, and ends all sessions and API tokens.
+///
+/// After `second_factor_required` or a wrong code, the same link or signed text is still good.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/reset",
+    tag = "accounts",
+    request_body = PasswordReset,
+    responses((status = 204, description = "The new password counts"))
+)]
+pub(super) async fn reset_password(
+    State(app): State<App>,
+    _: Asked,
+    visit: Visit,
+    body: Given<PasswordReset>,
+) -> Result<Response, Problem> {
+    visit.attempt()?;
+    let mut given = of_body(body)?;
+    visit.desk.confirm().await?;
+    let index = match (given.token.take(), given.wallet.take()) {
+        (Some(token), None) => by_mail(&visit, &token, given).await?,
+        (None, Some(wallet)) => by_wallet(&app, &visit, &wallet, given).await?,
+        _ => return Err(bad_field("token", "give either it or wallet")),
+    };
+    tracing::info!(index, "a password was reset");
+    Ok(done(index))
+}
+
+/// Whether this node can send links.
+pub(super) fn can_mail(desk: &Desk) -> bool {
+    let accounts = &desk.accounts;
+    accounts.site_url().is_some() && accounts.courier().ways().contains(&Way::Mail)
+}
+
+async fn by_mail(visit: &Visit, token: &str, given: PasswordReset) -> Result<u64, Problem> {
+    let desk = &visit.desk;
+    let over = || {
+        let detail = "the link is used, older than half an hour, or not whole: ask for another one";
+        Problem::new(problem::CHALLENGE_REFUSED, detail)
+    };
+    let link = Link::read(desk, token).ok_or_else(over)?;
+    let by = By::ContactId(link.contact);
+    let user = desk.look(move |view, now_ms| {
+        let user = view
+            .user(link.user)?
+            .filter(|_| now_ms < link.expires_at_ms);
+        Ok(user.filter(|user| user.secrets_version == link.secrets_version))
+    });
+    let user = user.await?.ok_or_else(over)?;
+    propose(desk, prepare(visit, user, given).await?, by).await
+}
+
+async fn by_wallet(
+    app: &App,
+    visit: &Visit,
+    wallet: &WalletProof,
+    given: PasswordReset,
+) -> Result<u64, Problem> {
+    let desk = &visit.desk;
+    let name = name_of(&wallet.name)?;
+    let miner = addresses::canonical(desk, &wallet.address)?;
+    let aim = Aim::Reset(&name);
+    let signed = owners::check_signed(app, &miner, aim, &wallet.text, &wallet.signature).await?;
+    let wanted = miner.clone();
+    let owner = desk.look(move |view, _| view.owning_user(&wanted)).await?;
+    let user = owner.filter(|user| user.name == name).ok_or_else(|| {
+        proof::wrong("no account of this name owns this address; following it is not enough")
+    })?;
+    let reset = prepare(visit, user, given).await?;
+    let reset = |proof| propose(desk, reset, By::Address(proof));
+    owners::spend(app, &miner, signed, reset).await
+}
+
+/// The command with the new password and the second factor.
+async fn prepare(
+    visit: &Visit,
+    user: User,
+    given: PasswordReset,
+) -> Result<ResetPassword, Problem> {
+    let desk = &visit.desk;
+    let (user_id, secrets_version) = (user.id, user.secrets_version);
+    // The hash comes first and the account is read anew after it, so that guesses of a code come one
+    // after the other and each meets the lock of those before.
+    let sealed = desk
+        .accounts
+        .seal_password(&*desk.issuer, user_id, &user.name, &given.password);
+    let sealed_password = sealed.await?;
+    let present = desk.look(move |view, _| view.user(user_id)).await?;
+    let user = present.unwrap_or(user);
+    let proof = proof::second_factor(visit, &user, given.code, given.passkey).await?;
+    Ok(ResetPassword {
+        user_id,
+        secrets_version,
+        sealed_password,
+        proof: Some(proof),
+        by: None,
+    })
+}
+
+async fn propose(desk: &Desk, mut reset: ResetPassword, by: By) -> Result<u64, Problem> {
+    reset.by = Some(by);
+    desk.propose(Body::ResetPassword(reset)).await
+}
+
+async fn mail_all(visit: &Visit, name: String) -> Result<(), Problem> {
+    let desk = &visit.desk;
+    let Some(user) = desk.look(move |view, _| view.user_by_name(&name)).await? else {
+        return Ok(());
+    };
+    let user_id = user.id;
+    let settings = desk.look(move |view, _| view.notice_settings(user_id));
+    for contact in settings.await?.contacts {
+        let count = Body::CountMessage(CountMessage {
+            user_id,
+            contact_id: contact.id,
+            is_reset: true,
+            network_hash: desk.network_hash(visit.ip),
+            ..CountMessage::default()
+        });
+        let is_mailbox = contact.channel() == Channel::Email && contact.confirmed_at_ms > 0;
+        // The ledger refuses when the mailbox has had enough for a day.
+        if is_mailbox && desk.submit(count).await?.is_ok() {
+            mail(desk, &user, &contact).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn mail(desk: &Desk, user: &User, contact: &Contact) -> Result<(), Problem> {
+    let link = Link {
+        user: user.id,
+        contact: contact.id,
+        secrets_version: user.secrets_version,
+        expires_at_ms: desk.now_ms().await? + GOOD_FOR_MS,
+    };
+    let site_url = desk.accounts.site_url();
+    let letter = Letter {
+        id: first_bytes(desk.issuer.random()),
+        kind: "reset",
+        title: "Set a new password".into(),
+        text: format!(
+            "Somebody asked for a new password for your account {}. The link works once, for half \
+             an hour. If it was not you, do nothing: the password stays as it is.",
+            user.name
+        ),
+        link: site_url.map(|url| format!("{url}/account/reset#{}", link.text(desk))),
+    };
+    let plain = desk.open(Purpose::CONTACT, user.id, &contact.sealed)?;
+    let receiver = Receiver::of_plain(Way::Mail, &plain);
+    let sent = desk.accounts.courier().send(receiver, letter).await;
+    // Without the server's words, which often repeat the mailbox.
+    if sent.is_err() {
+        tracing::warn!(
+            account = user.id,
+            "a mail to reset a password failed: try raftpool notice test"
+        );
+    }
+    Ok(())
+}
+
+impl Link {
+    fn text(&self, desk: &Desk) -> String {
+        let numbers = [
+            self.user,
+            self.contact,
+            self.secrets_version,
+            self.expires_at_ms,
+        ];
+        let said = numbers.map(u64::to_be_bytes).concat();
+        let hash = desk.keys().hash(LINK, &[&said]);
+        URL_SAFE_NO_PAD.encode([&said[..], &hash].concat())
+    }
+
+    fn read(desk: &Desk, text: &str) -> Option<Self> {
+        let bytes = URL_SAFE_NO_PAD.decode(text.trim()).ok()?;
+        let (said, hash) = bytes.split_last_chunk::<32>()?;
+        let numbers: [[u8; 8]; 4] = said.as_chunks::<8>().0.try_into().ok()?;
+        let [user, contact, secrets_version, expires_at_ms] = numbers.map(u64::from_be_bytes);
+        desk.keys().is_hash(LINK, &[said], hash).then_some(Self {
+            user,
+            contact,
+            secrets_version,
+            expires_at_ms,
+        })
+    }
+}

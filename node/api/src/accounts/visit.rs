@@ -1,0 +1,219 @@
+//! What holds for every request about an account, whoever makes it: it came a way that nobody can read,
+//! and no page of another site has made it.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use axum::extract::{ConnectInfo, FromRequestParts, Request};
+use axum::http::request::Parts;
+use axum::http::uri::{Scheme, Uri};
+use axum::http::{HeaderMap, HeaderValue, header};
+use raftpool_secrets::passkey::RelyingParty;
+
+use super::{Desk, Entrance};
+use crate::problem::{self, Problem};
+use crate::server::https::SIGNS_OF_PROXIES;
+use crate::visitor::is_among;
+
+/// A request about an account, by anybody.
+#[derive(Clone)]
+pub(crate) struct Visit {
+    pub(crate) desk: Desk,
+    pub(crate) ip: IpAddr,
+    transport: Transport,
+    headers: HeaderMap,
+}
+
+/// How a request came from its browser.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Transport {
+    Encrypted,
+    /// In plain, but without leaving the machine.
+    Loopback,
+    Readable,
+}
+
+impl Desk {
+    /// Lets the extractors of accounts serve a request. It must still have its peer's own address.
+    pub(crate) fn admit(&self, request: &mut Request) {
+        let transport = self.transport_of(request);
+        request.extensions_mut().insert(transport);
+        request.extensions_mut().insert(self.clone());
+    }
+
+    fn transport_of(&self, request: &Request) -> Transport {
+        let headers = request.headers();
+        let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
+        let peer = peer.map(|peer| peer.ip().to_canonical());
+        let is_from_proxy = peer.is_some_and(|peer| is_among(&self.proxies, peer));
+        let is_encrypted = match forwarded_as_https(headers) {
+            Some(is_https) if is_from_proxy => is_https,
+            _ => request.extensions().get() == Some(&Scheme::HTTPS),
+        };
+        if is_encrypted {
+            return Transport::Encrypted;
+        }
+        // A proxy on this machine brings strangers from the loopback address, too.
+        let is_local = peer.is_some_and(|peer| peer.is_loopback())
+            && !SIGNS_OF_PROXIES
+                .iter()
+                .any(|name| headers.contains_key(name))
+            && text(headers, "host")
+                .and_then(host_of)
+                .is_some_and(|host| is_loopback(&host));
+        match is_local {
+            true => Transport::Loopback,
+            false => Transport::Readable,
+        }
+    }
+
+    fn of(parts: &Parts) -> Result<Self, Problem> {
+        parts.extensions.get().cloned().ok_or_else(|| {
+            let detail = "mining and payouts need none; the operator switches them on with \
+                          accounts.key_file";
+            Problem::new(problem::ACCOUNTS_OFF, detail)
+        })
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Desk {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        Self::of(parts)
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Visit {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        let visit = Self::of(parts)?;
+        visit.desk.ready().await?;
+        Ok(visit)
+    }
+}
+
+impl Visit {
+    pub(super) fn of(parts: &Parts) -> Result<Self, Problem> {
+        let peer = parts.extensions.get::<ConnectInfo<SocketAddr>>();
+        let transport = parts.extensions.get().copied();
+        let visit = Self {
+            desk: Desk::of(parts)?,
+            ip: peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| {
+                peer.ip().to_canonical()
+            }),
+            transport: transport.unwrap_or(Transport::Readable),
+            headers: parts.headers.clone(),
+        };
+        if visit.transport == Transport::Readable {
+            let detail = "use the pool's address with https://; a proxy that ends TLS must be named \
+                          in proxied_from and send X-Forwarded-Proto";
+            return Err(Problem::new(problem::TLS_REQUIRED, detail));
+        }
+        if !parts.method.is_safe() && !visit.is_of_this_site() {
+            let detail = "only the pool's own pages change an account; a program gives an API \
+                          token, or Sec-Fetch-Site: same-origin beside its cookie";
+            return Err(Problem::new(problem::CROSS_SITE, detail));
+        }
+        Ok(visit)
+    }
+
+    /// Counts an attempt that costs a hash or could guess a secret; refuses a network that makes many.
+    pub(super) fn attempt(&self) -> Result<(), Problem> {
+        let attempts = self.desk.attempts.as_ref();
+        let refusal = attempts.and_then(|attempts| attempts.count(self.ip).1);
+        refusal.map_or(Ok(()), Err)
+    }
+
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        text(&self.headers, name)
+    }
+
+    /// The session in the cookie of this listener.
+    pub(super) fn cookie(&self) -> Option<&str> {
+        let lines = self.headers.get_all(header::COOKIE).iter();
+        // Other programs of the same host may have set cookies that are no ASCII.
+        let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+        let mut pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
+        pairs.find_map(|(name, value)| (name == self.cookie_name()).then_some(value))
+    }
+
+    /// What has a browser keep a session for so long; for no time, forget it.
+    pub(super) fn set_cookie(&self, session: &str, time_ms: u64) -> HeaderValue {
+        let secure = match self.transport {
+            Transport::Loopback => "",
+            _ => "; Secure",
+        };
+        let (name, seconds) = (self.cookie_name(), time_ms / 1_000);
+        let text = format!(
+            "{name}={session}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}"
+        );
+        let mut cookie = HeaderValue::try_from(text).expect("sessions are base64url");
+        cookie.set_sensitive(true);
+        cookie
+    }
+
+    /// The site as the browser sees it. Naming another one wins nothing: a passkey is stored with the
+    /// site that it was made for.
+    pub(super) fn site(&self) -> RelyingParty {
+        let origin = self.header("origin");
+        let origin = origin.map_or_else(|| self.own_origin(), str::to_owned);
+        let id = host_of(&origin).unwrap_or_default();
+        RelyingParty { id, origin }
+    }
+
+    /// What authenticators call the pool.
+    pub(super) fn pool_name(&self) -> String {
+        let name = self.desk.accounts.parts.pool_name.clone();
+        name.unwrap_or_else(|| self.site().id)
+    }
+
+    /// Cookies know no ports, so the listeners need two names; and not every browser takes `Secure`,
+    /// which `__Host-` needs, from `http://localhost`.
+    fn cookie_name(&self) -> &'static str {
+        match (self.desk.entrance, self.transport) {
+            (Entrance::Public, Transport::Loopback) => "raftpool",
+            (Entrance::Public, _) => "__Host-raftpool",
+            (Entrance::Panel, Transport::Loopback) => "raftpool-panel",
+            (Entrance::Panel, _) => "__Host-raftpool-panel",
+        }
+    }
+
+    /// `SameSite` alone would let in other ports, and other hosts of the same domain.
+    fn is_of_this_site(&self) -> bool {
+        match (self.header("sec-fetch-site"), self.header("origin")) {
+            (Some(site), _) => site == "same-origin",
+            (None, Some(origin)) => origin.eq_ignore_ascii_case(&self.own_origin()),
+            (None, None) => self.cookie().is_none(),
+        }
+    }
+
+    fn own_origin(&self) -> String {
+        let host = self.header("host").unwrap_or_default();
+        match self.transport {
+            Transport::Encrypted => format!("https://{host}"),
+            _ => format!("http://{host}"),
+        }
+    }
+}
+
+fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}
+
+/// Whether the browser came over TLS, if a proxy says so. The first word is about the browser, and a
+/// visitor who writes it himself gives away nothing but his own secrets.
+fn forwarded_as_https(headers: &HeaderMap) -> Option<bool> {
+    let first = text(headers, "x-forwarded-proto")?.split(',').next()?;
+    Some(first.trim().eq_ignore_ascii_case("https"))
+}
+
+/// The host of an origin, or of a host with its port.
+fn host_of(text: &str) -> Option<String> {
+    Some(text.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
+}
+
+fn is_loopback(host: &str) -> bool {
+    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host == "localhost" || host.ends_with(".localhost") || ip.is_ok_and(|ip| ip.is_loopback())
+}

@@ -1,0 +1,39 @@
+//! Bodies and answers of paths that are for one reader: an owner, or an account.
+
+use axum::Json;
+use axum::extract::rejection::JsonRejection;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+
+use crate::problem::{self, INDEX_HEADER, Problem};
+use crate::reading::At;
+
+pub(crate) type Given<T> = Result<Json<T>, JsonRejection>;
+
+pub(crate) fn of_body<T>(body: Given<T>) -> Result<T, Problem> {
+    match body {
+        Ok(Json(value)) => Ok(value),
+        Err(rejection) => Err(Problem::new(problem::BAD_BODY, rejection.body_text())),
+    }
+}
+
+pub(crate) fn created(index: u64, value: &impl Serialize) -> Response {
+    let headers = [(INDEX_HEADER, HeaderValue::from(index))];
+    (StatusCode::CREATED, headers, Json(value)).into_response()
+}
+
+pub(crate) fn done(index: u64) -> Response {
+    let headers = [(INDEX_HEADER, HeaderValue::from(index))];
+    (StatusCode::NO_CONTENT, headers).into_response()
+}
+
+/// What is for one reader is kept by nobody, and has no tag that would let it be.
+pub(crate) fn not_kept<T: Serialize>(answer: At<T>) -> Response {
+    let mut response = answer.into_response();
+    let headers = response.headers_mut();
+    headers.remove(header::ETAG);
+    let no_store = HeaderValue::from_static("no-store");
+    headers.insert(header::CACHE_CONTROL, no_store);
+    response
+}

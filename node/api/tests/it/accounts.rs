@@ -1,0 +1,140 @@
+//! Accounts over HTTP, on one node and on two over the same books.
+
+mod addresses;
+mod doors;
+mod factors;
+mod life;
+mod passkeys;
+mod reset;
+mod sessions;
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use raftpool_ledger::cluster::{
+    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
+};
+use raftpool_ledger::command::Command;
+use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::{Clock, Cluster};
+use raftpool_secrets::totp;
+use serde_json::{Value, json};
+use tokio::sync::Notify;
+
+use crate::browser::{Browser, PASSWORD, Reply};
+use crate::support::{TestPool, keys};
+
+const ACCOUNT: &str = "/api/v1/account";
+const NAME: &str = "farm";
+const NEW_PASSWORD: &str = "seven geese climb slowly";
+const MINUTE_MS: u64 = 60_000;
+const DAY_MS: u64 = 86_400_000;
+
+fn path(rest: &str) -> String {
+    format!("{ACCOUNT}/{rest}")
+}
+
+/// A pool, and the browser that has just registered [`NAME`].
+async fn begin() -> Result<(TestPool, Browser)> {
+    let pool = TestPool::with_accounts().await?;
+    let browser = pool.register(NAME).await?;
+    Ok((pool, browser))
+}
+
+async fn other_node(pool: &TestPool) -> Result<TestPool> {
+    pool.beside(keys(), |_| {}, |cluster| cluster).await
+}
+
+async fn security(browser: &Browser) -> Result<Value> {
+    browser.get(&path("security")).await?.expect(200)
+}
+
+async fn log_in_with(browser: Browser, code: &str) -> Result<Reply> {
+    let body = json!({"name": NAME, "password": PASSWORD, "code": code});
+    browser.post(&path("session"), body).await
+}
+
+/// An authenticator app, and the paper beside it.
+struct Phone {
+    secret: Vec<u8>,
+    recovery_codes: Vec<String>,
+}
+
+impl Phone {
+    /// Afterwards the app shows a code that was not used.
+    async fn set_up(pool: &TestPool, browser: &Browser) -> Result<Self> {
+        let text = browser
+            .post(&path("totp"), Value::Null)
+            .await?
+            .text("secret")?;
+        let mut phone = Self {
+            secret: totp::secret_of(&text).context("a secret")?,
+            recovery_codes: Vec::new(),
+        };
+        let body = json!({"secret": text, "code": phone.code(pool)});
+        let mut made = browser.put(&path("totp"), body).await?.expect(201)?;
+        phone.recovery_codes = serde_json::from_value(made["recovery_codes"].take())?;
+        pool.clock.advance(totp::STEP_MS);
+        Ok(phone)
+    }
+
+    fn code(&self, pool: &TestPool) -> String {
+        totp::code(&self.secret, totp::step_at(pool.clock.now_ms()))
+    }
+}
+
+/// Has a request pass every check of another node, and lets `meanwhile` happen before its command
+/// reaches the log.
+async fn overtaken(
+    pool: &TestPool,
+    browser: &Browser,
+    request: impl AsyncFnOnce(Browser) -> Result<Reply>,
+    meanwhile: impl Future<Output = Result<Value>>,
+) -> Result<Reply> {
+    let slow = Arc::new(Slow {
+        books: pool.cluster.clone(),
+        proposed: Notify::new(),
+        go_on: Notify::new(),
+    });
+    let node = pool.beside(keys(), |_| {}, |_| slow.clone()).await?;
+    let mut request = std::pin::pin!(request(browser.moved_to(node.server.local_addr())));
+    tokio::select! {
+        early = &mut request => anyhow::bail!("nothing was proposed: {early:?}"),
+        () = slow.proposed.notified() => {}
+    }
+    meanwhile.await?;
+    slow.go_on.notify_one();
+    request.await
+}
+
+struct Slow {
+    books: Arc<MemoryCluster>,
+    proposed: Notify,
+    go_on: Notify,
+}
+
+impl Cluster for Slow {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        Box::pin(async move {
+            self.proposed.notify_one();
+            self.go_on.notified().await;
+            self.books.propose(command).await
+        })
+    }
+
+    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+        self.books.read(query)
+    }
+
+    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
+        self.books.linearize()
+    }
+
+    fn leadership(&self) -> Leadership {
+        self.books.leadership()
+    }
+
+    fn watch(&self) -> BoxStream<ClusterEvent> {
+        self.books.watch()
+    }
+}

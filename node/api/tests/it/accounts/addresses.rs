@@ -1,0 +1,114 @@
+//! Following and owning addresses.
+
+use super::*;
+use crate::browser::signed;
+use crate::support::{ALICE, BOB};
+
+const SETTINGS: &str = "/api/v1/miners/xet:alice/settings";
+const OWNERSHIP: &str = "/api/v1/account/addresses/xet:alice/ownership";
+
+#[tokio::test]
+async fn any_address_with_work_is_followed_and_shown_as_the_public_sees_it() -> Result<()> {
+    let (pool, browser) = begin().await?;
+    for address in ["XET:ALICE", ALICE, BOB] {
+        browser.follow(address).await?;
+    }
+    browser
+        .put(&path("addresses/xet:nobody"), Value::Null)
+        .await?
+        .expect(404)?;
+    browser
+        .delete(&path("addresses/xet:bob"))
+        .await?
+        .expect(204)?;
+    let mut public = pool.json("/api/v1/miners/xet:alice").await?;
+    let fields = public.as_object_mut().context("a miner")?;
+    fields.retain(|name, _| name != "index" && name != "ledger_time_ms");
+    let listed = browser.get(&path("addresses")).await?.expect(200)?;
+    assert_eq!(
+        listed["items"],
+        json!([{"address": ALICE, "is_owned": false, "miner": public}])
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<()> {
+    let (pool, browser) = begin().await?;
+    let change = json!({"payout_threshold_atomic": "70000"});
+    browser.follow(ALICE).await?;
+    assert_eq!(browser.get(SETTINGS).await?.code(), "session_required");
+    browser.own(NAME, ALICE).await?;
+    for other in [browser.link().await?, browser.token(false).await?] {
+        other.get(SETTINGS).await?.expect(401)?;
+    }
+    let page = browser.with("sec-fetch-site", "same-site");
+    page.patch(SETTINGS, change.clone()).await?.expect(401)?;
+    let changed = browser.patch(SETTINGS, change.clone()).await?;
+    assert_eq!(changed.expect(200)?["payout_threshold_atomic"], "70000");
+    assert!(
+        !changed
+            .headers
+            .contains_key("access-control-allow-credentials")
+    );
+    browser
+        .post("/api/v1/miners/xet:alice/tokens", json!({}))
+        .await?
+        .expect(201)?;
+    browser
+        .get("/api/v1/miners/xet:bob/settings")
+        .await?
+        .expect(401)?;
+
+    // The wallet has the last word, also over an account that was stolen.
+    pool.register("shed").await?.own("shed", ALICE).await?;
+    browser.patch(SETTINGS, change).await?.expect(401).map(drop)
+}
+
+#[tokio::test]
+async fn a_signed_text_is_good_once_for_one_account_and_one_purpose() -> Result<()> {
+    let (_pool, browser) = begin().await?;
+    let for_settings = browser
+        .post("/api/v1/miners/xet:alice/challenge", Value::Null)
+        .await?;
+    for other in [
+        signed(&for_settings.text("text")?),
+        browser.sign("reset", NAME, ALICE).await?,
+        browser.sign("own", "farm2", ALICE).await?,
+    ] {
+        assert_eq!(
+            browser.put(OWNERSHIP, other).await?.code(),
+            "challenge_refused"
+        );
+    }
+    let good = browser.sign("own", NAME, ALICE).await?;
+    let session = browser
+        .post("/api/v1/miners/xet:alice/session", good.clone())
+        .await?;
+    assert_eq!(session.code(), "challenge_refused");
+    let forged = json!({"text": good["text"], "signature": "00".repeat(64)});
+    assert_eq!(
+        browser.put(OWNERSHIP, forged).await?.code(),
+        "signature_wrong"
+    );
+    browser.put(OWNERSHIP, good.clone()).await?.expect(204)?;
+    browser.put(OWNERSHIP, good).await?.expect(409).map(drop)
+}
+
+#[tokio::test]
+async fn a_wallet_can_sign_the_text_of_the_longest_name_at_the_longest_site() -> Result<()> {
+    let site = format!("{}.example", "s".repeat(56));
+    let origin = format!("https://{site}");
+    let name = |config: &mut raftpool_api::ApiConfig| config.cors_origins = vec![origin.clone()];
+    let pool = TestPool::with_accounts()
+        .await?
+        .beside(keys(), name, |cluster| cluster)
+        .await?;
+    for purpose in ["own", "reset"] {
+        let browser = pool.browser().with("origin", &origin);
+        let signed = browser.sign(purpose, &"n".repeat(32), ALICE).await?;
+        let text = signed["text"].as_str().context("a text")?;
+        assert!(text.contains(&site) && text.len() <= 255, "{text}");
+    }
+    Ok(())
+}
