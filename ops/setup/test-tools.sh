@@ -19,6 +19,8 @@ command -v openssl >/dev/null || missing+=(openssl)
 command -v curl >/dev/null || missing+=(curl)
 # Gives nodes certificates, as Let's Encrypt does.
 command -v pebble >/dev/null || missing+=(pebble)
+# Takes, refuses and drops the pool's mail.
+/usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || missing+=(python3-aiosmtpd)
 # Makes hosts of their own for the drill.
 [ -x /usr/sbin/ip ] || missing+=(iproute2)
 [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"

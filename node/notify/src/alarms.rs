@@ -1,0 +1,127 @@
+//! Tells operators when an alarm of the pool begins and when it ends.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_ledger::command::{Fact, Finding, NoticeKind};
+use raftpool_ledger::text::shown;
+use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
+
+use crate::message::cut;
+use crate::{Obstacle, Service};
+
+/// How the keys of their reports begin.
+const PREFIX: &str = "alarm ";
+const ALARMS_MAX: usize = 100;
+const KEY_BYTES_MAX: usize = 200;
+const TEXT_BYTES_MAX: usize = 500;
+/// Longest wait for the program's answer.
+const ASKING: Duration = Duration::from_secs(30);
+
+/// Something an operator has to look at.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Alarm {
+    /// The same as long as it stands, on every node; it is the title.
+    pub key: String,
+    /// What is wrong.
+    pub text: String,
+}
+
+/// Believes what two looks in a row agree on, so that a restart wakes nobody.
+pub struct AlarmWatch {
+    service: Arc<Service>,
+    /// What the last look saw, by the key of its report.
+    before: Option<BTreeMap<Vec<u8>, Fact>>,
+}
+
+impl AlarmWatch {
+    /// One that has seen nothing.
+    pub fn new(service: Arc<Service>) -> Self {
+        Self {
+            service,
+            before: None,
+        }
+    }
+
+    /// Compares the alarms with what operators were told, if this node leads.
+    ///
+    /// # Errors
+    /// See [`Obstacle`].
+    pub async fn look(&mut self) -> Result<(), Obstacle> {
+        let before = self.before.take();
+        let operators = self.service.read(|view, _| told(view)).await?;
+        let Some(term) = self.service.term().filter(|_| !operators.is_empty()) else {
+            return Ok(());
+        };
+        let Ok(Some(alarms)) = tokio::time::timeout(ASKING, self.service.host.alarms()).await
+        else {
+            return Ok(());
+        };
+        let now_ms = self.service.clock.now_ms();
+        let facts = alarms
+            .iter()
+            .take(ALARMS_MAX)
+            .map(|alarm| keyed(alarm, now_ms));
+        let now = self.before.insert(facts.collect());
+        let Some(before) = before else {
+            return Ok(());
+        };
+        let mut findings = Vec::new();
+        for (user_id, reports) in operators {
+            let mut find = |key, fact, is_end| {
+                findings.push(Finding {
+                    user_id,
+                    key,
+                    fact,
+                    keep_ms: 0,
+                    is_end,
+                })
+            };
+            for (key, fact) in &before {
+                if now.contains_key(key) && !reports.iter().any(|report| report.key == *key) {
+                    find(key.clone(), Some(fact.clone()), false);
+                }
+            }
+            for Report { key, fact, .. } in reports {
+                if !now.contains_key(&key) && !before.contains_key(&key) {
+                    let over = |fact| Fact {
+                        is_resolved: true,
+                        time_ms: now_ms,
+                        ..fact
+                    };
+                    find(key, fact.map(over), true);
+                }
+            }
+        }
+        self.service.raise(term, &findings).await
+    }
+}
+
+/// The operators who can be reached, with the alarms they know of.
+fn told(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
+    let mut operators = Vec::new();
+    for user in view.operators()? {
+        let contacts = view.notice_settings(user.id)?.contacts;
+        if contacts
+            .iter()
+            .any(|contact| contact.state() == ContactState::On)
+        {
+            let mut reports = view.reports(user.id)?;
+            reports.retain(|report| report.key.starts_with(PREFIX.as_bytes()));
+            operators.push((user.id, reports));
+        }
+    }
+    Ok(operators)
+}
+
+fn keyed(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
+    let fact = Fact {
+        kind: NoticeKind::Alarm.into(),
+        since_ms: now_ms,
+        name: cut(&shown(&alarm.key), KEY_BYTES_MAX),
+        text: cut(&shown(&alarm.text), TEXT_BYTES_MAX),
+        ..Fact::default()
+    };
+    (format!("{PREFIX}{}", fact.name).into_bytes(), fact)
+}

@@ -1,0 +1,188 @@
+//! Where somebody is reached: from what people type to the one form that is kept.
+
+use std::net::SocketAddr;
+
+use url::{Host, Url};
+
+use crate::guard::{Guard, HTTPS_PORT};
+
+/// Longest contact.
+pub(crate) const CONTACT_BYTES_MAX: usize = 400;
+/// What a path of SMTP holds.
+const MAILBOX_BYTES_MAX: usize = 254;
+
+/// How a message travels.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Way {
+    /// E-mail.
+    Mail,
+    /// A text message to a phone.
+    Sms,
+    /// Signed JSON to any URL.
+    Webhook,
+    /// From the pool's bot to a chat.
+    Telegram,
+    /// To the webhook of a channel.
+    Discord,
+    /// To a topic.
+    Ntfy,
+}
+
+impl Way {
+    /// All of them.
+    pub const ALL: [Self; 6] = [
+        Self::Mail,
+        Self::Sms,
+        Self::Webhook,
+        Self::Telegram,
+        Self::Discord,
+        Self::Ntfy,
+    ];
+
+    /// What metrics and the command line call it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Mail => "mail",
+            Self::Sms => "sms",
+            Self::Webhook => "webhook",
+            Self::Telegram => "telegram",
+            Self::Discord => "discord",
+            Self::Ntfy => "ntfy",
+        }
+    }
+}
+
+/// A receiver. Not `Debug`, so that it reaches no log.
+#[derive(Clone)]
+pub struct Contact {
+    /// How it is reached.
+    pub way: Way,
+    /// A mailbox, a phone number, a URL, or the number of a chat.
+    pub to: String,
+    /// What signs a webhook (`whsec_…`), or the token of a topic of ntfy.
+    pub secret: Option<String>,
+}
+
+impl Contact {
+    /// The whole, and the parts by which a server may name it.
+    pub(crate) fn secrets(&self) -> Vec<String> {
+        let place = self.to.trim_start_matches("https://");
+        let parts = place.split(['@', '+', '/', '?', '&', '=', ':']);
+        let all = parts
+            .chain([self.to.as_str()])
+            .chain(self.secret.as_deref());
+        all.map(str::to_owned).collect()
+    }
+}
+
+/// Why a text is no contact, in words for whoever typed it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ContactError {
+    /// The operator has not set this way up.
+    #[error("this pool sends nothing by {}", .0.name())]
+    NotOffered(Way),
+    /// It does not look as it has to.
+    #[error("expected {0}")]
+    Form(&'static str),
+    /// With the beginnings that are served.
+    #[error("this pool sends SMS only to numbers that begin with {0}")]
+    Country(String),
+    /// It leads into a private network, or to another port.
+    #[error("the URL must lead to port 443 of a public address")]
+    NotPublic,
+}
+
+/// In lower case, and without what relays take for a route (`%`, `!`, quotes, literals).
+pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
+    let wrong = || ContactError::Form("an e-mail address such as name@example.org");
+    let lower = typed.to_lowercase();
+    let bracketed = lower
+        .strip_suffix('>')
+        .and_then(|rest| rest.split_once('<'));
+    let bare = bracketed.map_or(lower.trim_start_matches("mailto:"), |(_, bare)| bare);
+    let (name, domain) = bare.split_once('@').ok_or_else(wrong)?;
+    let Ok(Host::Domain(domain)) = Host::parse(domain) else {
+        return Err(wrong());
+    };
+    let address = format!("{name}@{domain}");
+    let is_right = is_made_of(name, ".+-_='&#")
+        && is_made_of(&domain, ".-")
+        && domain.contains('.')
+        && address.len() <= MAILBOX_BYTES_MAX
+        && address.parse::<lettre::Address>().is_ok();
+    is_right.then_some(address).ok_or_else(wrong)
+}
+
+/// As E.164 has it.
+pub(crate) fn phone(typed: &str, countries: &[String]) -> Result<String, ContactError> {
+    let mut bare = typed.replace("(0)", "");
+    bare.retain(|character| !character.is_whitespace() && !"-./()".contains(character));
+    let digits = bare.strip_prefix('+').or_else(|| bare.strip_prefix("00"));
+    let digits = digits.filter(|digits| (7..=15).contains(&digits.len()) && is_number(digits));
+    let wrong = ContactError::Form("a phone number with its country, such as +44 7700 900123");
+    let number = format!("+{}", digits.ok_or(wrong)?);
+    match countries.iter().any(|country| number.starts_with(country)) {
+        true => Ok(number),
+        false => Err(ContactError::Country(countries.join(", "))),
+    }
+}
+
+pub(crate) fn chat(typed: &str) -> Result<String, ContactError> {
+    let wrong = ContactError::Form("the number of a chat, which the pool's bot answers to /start");
+    typed
+        .parse()
+        .map(|id: i64| id.to_string())
+        .map_err(|_| wrong)
+}
+
+/// Refuses what can be seen without asking anybody; a name is judged each time it is used.
+pub(crate) fn url(way: Way, typed: &str, guard: &Guard) -> Result<String, ContactError> {
+    let wrong = || {
+        ContactError::Form(match way {
+            Way::Discord => "a webhook's URL such as https://discord.com/api/webhooks/123/abc",
+            Way::Ntfy => "a topic's URL such as https://ntfy.sh/my-topic",
+            _ => "a URL that begins with https://, without user and password",
+        })
+    };
+    let scheme = if typed.contains("://") {
+        ""
+    } else {
+        "https://"
+    };
+    let mut url = Url::parse(&format!("{scheme}{typed}")).map_err(|_| wrong())?;
+    url.set_fragment(None);
+    let path = url.path().trim_end_matches('/').to_owned();
+    let has_its_form = match (way, path.split('/').collect::<Vec<_>>().as_slice()) {
+        (Way::Webhook, _) => true,
+        (Way::Discord, ["", "api", .., "webhooks", id, _]) => is_number(id),
+        (Way::Ntfy, ["", topic]) => topic.len() <= 64 && is_made_of(topic, "-_"),
+        _ => false,
+    };
+    if !has_its_form || url.scheme() != "https" || url.authority().contains('@') {
+        return Err(wrong());
+    }
+    if way != Way::Webhook {
+        url.set_path(&path);
+    }
+    let port = url.port().unwrap_or(HTTPS_PORT);
+    let may_pass = match url.host().ok_or_else(wrong)? {
+        Host::Ipv4(address) => guard.lets_through(SocketAddr::from((address, port))),
+        Host::Ipv6(address) => guard.lets_through(SocketAddr::from((address, port))),
+        Host::Domain(name) => {
+            !guard.allowed.is_empty() || (port == HTTPS_PORT && name.contains('.'))
+        }
+    };
+    may_pass.then(|| url.into()).ok_or(ContactError::NotPublic)
+}
+
+pub(crate) fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Whether it has something, and nothing but ASCII letters, digits and these signs.
+pub(crate) fn is_made_of(text: &str, signs: &str) -> bool {
+    !text.is_empty()
+        && text
+            .chars()
+            .all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
+}

@@ -1,0 +1,243 @@
+//! A client of HTTP/1.1 and HTTPS: a connection for each request, no redirects, no proxy.
+//!
+//! Looking a name up and connecting are two steps here, so that the address that was checked is the
+//! one that is used, and an error says whether the request may have arrived.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use http_body_util::{BodyExt, Limited};
+use hyper::body::{Body, Incoming};
+use hyper::client::conn::http1;
+use hyper::header::{HOST, HeaderValue, USER_AGENT};
+use hyper::{Request, Response, Uri};
+use hyper_util::rt::TokioIo;
+use raftpool_ledger::cluster::BoxFuture;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use tokio_util::either::Either;
+
+use crate::ConfigError;
+use crate::guard::{Guard, HTTPS_PORT};
+
+/// Longest answer.
+const ANSWER_BYTES_MAX: usize = 1 << 20;
+/// Most addresses of a name that are tried.
+const ADDRESSES_MAX: u32 = 8;
+/// How long after one address the next is tried beside it, as RFC 8305 has it.
+const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+
+type Cause = Box<dyn std::error::Error + Send + Sync>;
+type Stream = Either<TlsStream<TcpStream>, TcpStream>;
+
+/// Whose certificates are believed.
+#[derive(Debug, Clone, Copy)]
+pub enum Authorities<'a> {
+    /// Those that the system trusts.
+    System,
+    /// Those in this PEM text alone.
+    Only(&'a [u8]),
+    /// Both.
+    Also(&'a [u8]),
+}
+
+/// All that a client does to the network; tests bring their own.
+pub trait Network: Send + Sync + 'static {
+    /// The addresses that a name has now.
+    fn resolve<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>>;
+
+    /// Opens a connection.
+    fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>>;
+}
+
+/// Why there is no answer. Only after [`HttpError::Exchange`] may the request have arrived.
+#[derive(Debug, thiserror::Error)]
+pub enum HttpError {
+    /// It has no host, or is not of HTTP.
+    #[error("the URL cannot be used")]
+    Url,
+    /// The name has no address.
+    #[error("the name was not found")]
+    Resolve(#[source] io::Error),
+    /// The guard has refused it.
+    #[error("the URL does not lead to port 443 of a public address")]
+    NotPublic,
+    /// No address took a connection.
+    #[error("no connection")]
+    Connect(#[source] io::Error),
+    /// The handshake failed.
+    #[error("TLS failed")]
+    Tls(#[source] io::Error),
+    /// The answer did not come, broke off, or is too long.
+    #[error("no whole answer")]
+    Exchange(#[source] Cause),
+}
+
+/// Sends requests. It has no time-out: whoever stops waiting closes the connection.
+#[derive(Clone)]
+pub struct Client {
+    tls: TlsConnector,
+    network: Arc<dyn Network>,
+}
+
+impl Client {
+    /// A client on the system's network. Blocks.
+    ///
+    /// # Errors
+    /// When there is no authority to trust.
+    pub fn new(authorities: Authorities<'_>) -> Result<Self, ConfigError> {
+        let roots = roots(authorities)?;
+        if roots.is_empty() {
+            return Err(ConfigError::NoAuthority);
+        }
+        Self::on(Arc::new(SystemNetwork), roots)
+    }
+
+    /// Sends a request with an absolute URI, wherever that leads, and reads at most 1 MiB.
+    ///
+    /// # Errors
+    /// See [`HttpError`]; a status is none.
+    pub async fn send<B>(&self, request: Request<B>) -> Result<Response<Bytes>, HttpError>
+    where
+        B: Body<Data: Send, Error: Into<Cause>> + Send + 'static,
+    {
+        let uri = request.uri().clone();
+        let stream = self.open(&uri, None).await?;
+        let (parts, body) = exchange(stream, request).await?.into_parts();
+        Ok(Response::from_parts(parts, read(body).await?))
+    }
+
+    pub(crate) fn on(network: Arc<dyn Network>, roots: RootCertStore) -> Result<Self, ConfigError> {
+        let config =
+            ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+                .with_safe_default_protocol_versions()
+                .map_err(|error| ConfigError::Tls(error.into()))?
+                .with_root_certificates(roots)
+                .with_no_client_auth();
+        let tls = TlsConnector::from(Arc::new(config));
+        Ok(Self { tls, network })
+    }
+
+    /// Connects; with a guard only over TLS, and only when all addresses of the name pass it.
+    pub(crate) async fn open(&self, uri: &Uri, guard: Option<&Guard>) -> Result<Stream, HttpError> {
+        let (has_tls, port) = match (uri.scheme_str(), guard) {
+            (Some("https"), _) => (true, HTTPS_PORT),
+            (Some("http"), None) => (false, 80),
+            _ => return Err(HttpError::Url),
+        };
+        let port = uri.port_u16().unwrap_or(port);
+        let host = uri.host().ok_or(HttpError::Url)?.trim_matches(['[', ']']);
+        let addresses = match host.parse() {
+            Ok(address) => vec![address],
+            Err(_) => self
+                .network
+                .resolve(host)
+                .await
+                .map_err(HttpError::Resolve)?,
+        };
+        let targets: Vec<_> = addresses
+            .into_iter()
+            .map(|ip| SocketAddr::new(ip, port))
+            .collect();
+        if guard.is_some_and(|guard| !targets.iter().all(|target| guard.lets_through(*target))) {
+            return Err(HttpError::NotPublic);
+        }
+        let stream = self.connect(targets).await.map_err(HttpError::Connect)?;
+        if !has_tls {
+            return Ok(Either::Right(stream));
+        }
+        let name = ServerName::try_from(host.to_owned()).map_err(|_| HttpError::Url)?;
+        let stream = self.tls.connect(name, stream).await;
+        stream.map(Either::Left).map_err(HttpError::Tls)
+    }
+
+    async fn connect(&self, targets: Vec<SocketAddr>) -> io::Result<TcpStream> {
+        let mut tries = FuturesUnordered::new();
+        for (place, target) in (0..ADDRESSES_MAX).zip(targets) {
+            tries.push(async move {
+                tokio::time::sleep(NEXT_ADDRESS * place).await;
+                self.network.connect(target).await
+            });
+        }
+        let mut last = io::ErrorKind::AddrNotAvailable.into();
+        while let Some(tried) = tries.next().await {
+            match tried {
+                Ok(stream) => return stream.set_nodelay(true).map(|()| stream),
+                Err(error) => last = error,
+            }
+        }
+        Err(last)
+    }
+}
+
+pub(crate) struct SystemNetwork;
+
+impl Network for SystemNetwork {
+    fn resolve<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>> {
+        Box::pin(async move {
+            let found = tokio::net::lookup_host((name, 0)).await?;
+            Ok(found.map(|found| found.ip()).collect())
+        })
+    }
+
+    fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>> {
+        Box::pin(TcpStream::connect(target))
+    }
+}
+
+/// The system may have none; a text that was given must.
+pub(crate) fn roots(authorities: Authorities<'_>) -> Result<RootCertStore, ConfigError> {
+    let mut roots = RootCertStore::empty();
+    if let Authorities::Only(pem) | Authorities::Also(pem) = authorities {
+        roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem).filter_map(Result::ok));
+        if roots.is_empty() {
+            return Err(ConfigError::NoAuthority);
+        }
+    }
+    if !matches!(authorities, Authorities::Only(_)) {
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    }
+    Ok(roots)
+}
+
+/// Sends a request and waits for the head of the answer.
+pub(crate) async fn exchange<B>(
+    stream: Stream,
+    mut request: Request<B>,
+) -> Result<Response<Incoming>, HttpError>
+where
+    B: Body<Data: Send, Error: Into<Cause>> + Send + 'static,
+{
+    let uri = request.uri().clone();
+    let host = uri.authority().and_then(|host| host.as_str().parse().ok());
+    let headers = request.headers_mut();
+    headers.insert(HOST, host.ok_or(HttpError::Url)?);
+    let agent = HeaderValue::from_static(concat!("raftpool/", env!("CARGO_PKG_VERSION")));
+    headers.entry(USER_AGENT).or_insert(agent);
+    *request.uri_mut() = uri
+        .path_and_query()
+        .cloned()
+        .map(Uri::from)
+        .unwrap_or_default();
+    let broken = |error: hyper::Error| HttpError::Exchange(error.into());
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
+        .await
+        .map_err(broken)?;
+    // It ends with the answer, or when nobody waits for that any more.
+    tokio::spawn(connection);
+    sender.send_request(request).await.map_err(broken)
+}
+
+pub(crate) async fn read(body: Incoming) -> Result<Bytes, HttpError> {
+    let whole = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
+    Ok(whole.map_err(HttpError::Exchange)?.to_bytes())
+}

@@ -1,0 +1,45 @@
+//! Times as an account's clock on the wall shows them.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use raftpool_ledger::command::QuietHours;
+
+const MINUTE_MS: u64 = 60_000;
+const DAY_MINUTES: u64 = 1_440;
+
+pub(crate) struct Zone(TimeZone);
+
+impl Zone {
+    /// UTC for a name that is not known; times say their zone.
+    pub(crate) fn named(name: &str) -> Self {
+        Self(TimeZone::get(name).unwrap_or(TimeZone::UTC))
+    }
+
+    /// Such as `14 Nov 23:13 CET`.
+    pub(crate) fn show(&self, time_ms: u64) -> String {
+        let local = moment(time_ms).to_zoned_datetime(self.0.clone());
+        local.strftime("%-d %b %H:%M %Z").to_string()
+    }
+
+    /// When quiet hours end that are running. Minute by minute, because their end may be a time
+    /// that a change to or from summer time leaves out or has twice.
+    pub(crate) fn quiet_until_ms(&self, hours: QuietHours, now_ms: u64) -> Option<u64> {
+        let (from, until) = (hours.from_minute, hours.until_minute);
+        let is_quiet = |time_ms: u64| {
+            let local = self.0.to_datetime(moment(time_ms));
+            let minute = local.hour() as u32 * 60 + local.minute() as u32;
+            match from <= until {
+                true => (from..until).contains(&minute),
+                false => !(until..from).contains(&minute),
+            }
+        };
+        (0..2 * DAY_MINUTES)
+            .map(|ahead| (now_ms / MINUTE_MS + ahead) * MINUTE_MS)
+            .find(|time_ms| !is_quiet(*time_ms))
+            .filter(|end_ms| *end_ms > now_ms)
+    }
+}
+
+fn moment(time_ms: u64) -> Timestamp {
+    Timestamp::from_millisecond(time_ms as i64).unwrap_or_default()
+}

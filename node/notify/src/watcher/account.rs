@@ -1,0 +1,293 @@
+//! What is news to one account: the difference between how its workers are and its reports.
+
+use std::collections::{BTreeMap, HashMap};
+
+use raftpool_ledger::command::{Fact, Finding, NoticeKind, Role};
+use raftpool_ledger::notices::{REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch};
+use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
+use raftpool_ledger::view::{self, LedgerView, NoticeSettings, Report, User, Worker};
+
+use super::Look;
+use super::series::{self, DAY_MS, Day};
+use crate::judge::{History, SILENCE_MIN_MS, SPAN_MS, Tally, USUAL_SPANS, Verdict};
+
+/// The kinds that are judged by series, for groups as for workers.
+const OF_SERIES: [NoticeKind; 2] = [NoticeKind::LowWork, NoticeKind::Refusals];
+/// A silence that has not been told by then is looked at only once in a span, and then never.
+const SLOW_SILENCE_MS: u64 = 3_600_000;
+const OLD_SILENCE_MS: u64 = 7 * DAY_MS;
+/// How long anything but silence counts as told.
+const TOLD_MS: u64 = 7 * DAY_MS;
+
+struct Account<'a> {
+    view: &'a LedgerView<'a>,
+    user: &'a User,
+    settings: &'a NoticeSettings,
+    look: Look,
+    reports: HashMap<Vec<u8>, Report>,
+    /// The groups that are judged in this look, with the sum of their workers.
+    groups: BTreeMap<u64, (Fact, Box<Day>)>,
+    findings: Vec<Finding>,
+    /// For further reports. What the ledger would drop would be proposed with every look.
+    room: u64,
+}
+
+/// The findings, and how many workers were looked at.
+pub(super) fn examine(
+    view: &LedgerView<'_>,
+    user: &User,
+    settings: &NoticeSettings,
+    look: Look,
+) -> view::Result<(Vec<Finding>, i64)> {
+    let reports = view.reports(user.id)?.into_iter();
+    let pools_room = REPORTS_MAX.saturating_sub(view.outbox()?.reports);
+    let mut account = Account {
+        view,
+        user,
+        settings,
+        look,
+        reports: reports.map(|report| (report.key.clone(), report)).collect(),
+        groups: BTreeMap::new(),
+        findings: Vec::new(),
+        room: pools_room.min(REPORTS_PER_USER_MAX.saturating_sub(settings.reports)),
+    };
+    account.slump();
+    for group in view.groups(user.id)? {
+        let subject = Fact {
+            group_id: group.id,
+            name: group.name,
+            ..Fact::default()
+        };
+        if account.needs_series(&subject) {
+            let nothing = Box::new([Tally::default(); USUAL_SPANS]);
+            account.groups.insert(group.id, (subject, nothing));
+        }
+    }
+    let mut watched = 0;
+    for address in &user.addresses {
+        // And the one without a name.
+        let all = view.user_workers(
+            user,
+            &address.miner,
+            None,
+            WORKERS_PER_MINER_MAX as usize + 1,
+        )?;
+        for one in all.into_iter().filter(|one| !one.is_cleared) {
+            let subject = Fact {
+                miner: address.miner.clone(),
+                worker: Some(one.worker.name.clone()),
+                group_id: one.group_id.unwrap_or_default(),
+                name: one.name.unwrap_or_default(),
+                ..Fact::default()
+            };
+            account.worker(&subject, &one.worker)?;
+            watched += 1;
+        }
+    }
+    // A notice names its first few facts, and a group says more than its workers.
+    let of_workers = std::mem::take(&mut account.findings);
+    for (subject, day) in std::mem::take(&mut account.groups).into_values() {
+        account.judge(&subject, &day, &OF_SERIES);
+    }
+    account.findings.extend(of_workers);
+    Ok((account.findings, watched))
+}
+
+impl Account<'_> {
+    /// To operators, and to whoever has asked for it.
+    fn slump(&mut self) {
+        let could_be_told = |since_ms: &u64| {
+            let mut contacts = self.settings.contacts.iter();
+            contacts.any(|contact| (1..since_ms + SPAN_MS).contains(&contact.confirmed_at_ms))
+        };
+        let Some(since_ms) = self.look.slump_ms.filter(could_be_told) else {
+            return;
+        };
+        let mut fact = Fact {
+            kind: NoticeKind::PoolOutage.into(),
+            since_ms,
+            ..Fact::default()
+        };
+        if !self.switch(NoticeKind::PoolOutage, &fact).is_on {
+            if self.user.role() < Role::Viewer {
+                return;
+            }
+            fact.set_kind(NoticeKind::Alarm);
+            fact.name = "the pool lost hashrate".into();
+            fact.text = "a third or more of the usual shares and work did not arrive".into();
+        }
+        self.begin(
+            format!("slump {since_ms}").into_bytes(),
+            Some(fact),
+            2 * DAY_MS,
+        );
+    }
+
+    fn worker(&mut self, subject: &Fact, worker: &Worker) -> view::Result<()> {
+        let was_silent = self.back(subject, worker);
+        if !was_silent && self.has_stopped(subject, worker)? {
+            let fact = about(subject, NoticeKind::WorkerSilent, worker.last_share_ms);
+            self.begin(key(NoticeKind::WorkerSilent, subject), Some(fact), 0);
+        }
+        let silent_ms = self.look.now_ms.saturating_sub(worker.last_share_ms);
+        let is_needed = self.needs_series(subject) || self.groups.contains_key(&subject.group_id);
+        if !is_needed || (silent_ms > DAY_MS && worker.rejects.is_empty()) {
+            return Ok(());
+        }
+        let day = series::day_of(self.view, &subject.miner, &worker.name, self.look.now_ms)?;
+        if let Some((_, sums)) = self.groups.get_mut(&subject.group_id) {
+            sums.iter_mut()
+                .zip(day)
+                .for_each(|(sum, span)| *sum = *sum + span);
+        }
+        let is_silent = was_silent || silent_ms >= SILENCE_MIN_MS;
+        match is_silent && self.switch(NoticeKind::WorkerSilent, subject).is_on {
+            true => self.judge(subject, &day, &[NoticeKind::Refusals]),
+            false => self.judge(subject, &day, &OF_SERIES),
+        }
+        Ok(())
+    }
+
+    /// Ends a reported silence that is over, and says whether there was one.
+    fn back(&mut self, subject: &Fact, worker: &Worker) -> bool {
+        let silence = key(NoticeKind::WorkerSilent, subject);
+        let Some(report) = self.reports.get(&silence) else {
+            return false;
+        };
+        let since_ms = report
+            .fact
+            .as_ref()
+            .map_or(report.raised_at_ms, |fact| fact.since_ms);
+        if worker.last_share_ms > since_ms {
+            self.end(
+                silence,
+                Some(about(subject, NoticeKind::WorkerBack, since_ms)),
+            );
+            if self.switch(NoticeKind::LowWork, subject).is_on {
+                // That it did little while it was silent is no news.
+                self.begin(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
+            }
+        }
+        true
+    }
+
+    fn has_stopped(&self, subject: &Fact, worker: &Worker) -> view::Result<bool> {
+        let Some(calm_since_ms) = self.look.calm_since_ms else {
+            return Ok(false);
+        };
+        let silent_ms = self.look.now_ms.saturating_sub(worker.last_share_ms);
+        let longest_ms = if self.look.is_thorough {
+            OLD_SILENCE_MS
+        } else {
+            SLOW_SILENCE_MS
+        };
+        let kinds = [NoticeKind::WorkerSilent, NoticeKind::WorkerBack];
+        if !(SILENCE_MIN_MS..longest_ms).contains(&silent_ms) || !self.wants_any(kinds, subject) {
+            return Ok(false);
+        }
+        let patience_ms = series::patience_ms(self.view, &subject.miner, worker)?;
+        let counted_ms = silent_ms.min(self.look.now_ms - calm_since_ms);
+        // What was switched off days before anybody asked is no news.
+        Ok(counted_ms >= patience_ms && silent_ms <= 2 * patience_ms + DAY_MS)
+    }
+
+    fn judge(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind]) {
+        let Look {
+            now_ms,
+            calm_since_ms,
+            ..
+        } = self.look;
+        let running = now_ms / SPAN_MS;
+        let fair = calm_since_ms.map_or(0, |since| running.saturating_sub(since.div_ceil(SPAN_MS)));
+        let mut history = History::default();
+        day.iter().for_each(|span| history.push(*span));
+        for &kind in kinds {
+            let Switch { is_on, percent } = self.switch(kind, subject);
+            let verdict = match kind {
+                _ if !is_on => continue,
+                NoticeKind::LowWork => history.low_work(percent, fair as usize),
+                _ => history.refusals(percent, fair as usize),
+            };
+            match verdict {
+                Verdict::Bad {
+                    spans,
+                    observed,
+                    of,
+                } => {
+                    let since_ms = (running - spans as u64) * SPAN_MS;
+                    let fact = Fact {
+                        observed,
+                        expected: of,
+                        ..about(subject, kind, since_ms)
+                    };
+                    self.begin(key(kind, subject), Some(fact), TOLD_MS);
+                }
+                Verdict::Good => self.end(key(kind, subject), None),
+                Verdict::Unclear => {}
+            }
+        }
+    }
+
+    fn needs_series(&self, subject: &Fact) -> bool {
+        self.look.is_thorough && self.wants_any(OF_SERIES, subject)
+    }
+
+    fn wants_any(&self, kinds: [NoticeKind; 2], subject: &Fact) -> bool {
+        kinds
+            .into_iter()
+            .any(|kind| self.switch(kind, subject).is_on)
+    }
+
+    fn switch(&self, kind: NoticeKind, subject: &Fact) -> Switch {
+        let group_id = (subject.group_id != 0).then_some(subject.group_id);
+        switch(
+            self.settings,
+            kind,
+            &subject.miner,
+            group_id,
+            subject.worker.as_deref(),
+        )
+    }
+
+    fn begin(&mut self, key: Vec<u8>, fact: Option<Fact>, keep_ms: u64) {
+        if !self.reports.contains_key(&key) && self.room > 0 {
+            self.room -= 1;
+            self.findings.push(Finding {
+                user_id: self.user.id,
+                key,
+                fact,
+                keep_ms,
+                is_end: false,
+            });
+        }
+    }
+
+    fn end(&mut self, key: Vec<u8>, fact: Option<Fact>) {
+        if self.reports.contains_key(&key) {
+            self.findings.push(Finding {
+                user_id: self.user.id,
+                key,
+                fact,
+                keep_ms: 0,
+                is_end: true,
+            });
+        }
+    }
+}
+
+fn about(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
+    Fact {
+        kind: kind.into(),
+        since_ms,
+        ..subject.clone()
+    }
+}
+
+/// Of a report. It is stored: with another form, all that stands would be told again.
+fn key(kind: NoticeKind, subject: &Fact) -> Vec<u8> {
+    let key = match &subject.worker {
+        Some(worker) => format!("{} {} {worker}", kind_name(kind), subject.miner),
+        None => format!("{} {}", kind_name(kind), subject.group_id),
+    };
+    key.into_bytes()
+}

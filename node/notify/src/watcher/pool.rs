@@ -1,0 +1,58 @@
+//! Whether the whole pool gets much less than usual. It follows from the pool's series alone, so
+//! every leader finds the same slump, also one in which no node ran.
+
+use raftpool_ledger::view::{self, LedgerView, Span};
+
+use super::series;
+use crate::judge::{SPAN_MS, USUAL_SPANS, is_slump};
+
+/// With fewer addresses, the pool's slump is one miner's, who wants to hear of it.
+const MINERS_MIN: u64 = 5;
+/// What is usual is the median of so many spans, so a loss that lasts is no slump after an hour.
+const MEDIAN_SPANS: usize = 12;
+/// Good spans between two slumps; fewer make them one.
+const BETWEEN_SPANS: usize = 3;
+/// How much of the running span must be over before it counts.
+const RUNNING_MIN_MS: u64 = 60_000;
+
+#[derive(Default)]
+pub(super) struct Pool {
+    pub(super) is_in_slump: bool,
+    /// When the newest one of about the last day began.
+    pub(super) slump_ms: Option<u64>,
+}
+
+pub(super) fn examine(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Pool> {
+    if view.totals()?.miners < MINERS_MIN {
+        return Ok(Pool::default());
+    }
+    let day = series::day(now_ms);
+    let mut spans = vec![Span::default(); USUAL_SPANS + 1];
+    for span in view.pool_series(day)? {
+        if let Some(slot) = spans.get_mut(series::place(&span, day)) {
+            *slot = span;
+        }
+    }
+    let is_low = |place: usize, part: f64| {
+        let median = |of: fn(&Span) -> u128| {
+            let mut before: Vec<_> = spans[place - MEDIAN_SPANS..place].iter().map(of).collect();
+            *before.select_nth_unstable(MEDIAN_SPANS / 2).1 as f64 * part
+        };
+        // Shares alone fall when difficulties rise, work alone when one large miner leaves.
+        is_slump(
+            spans[place].shares as f64,
+            median(|span| span.shares.into()),
+        ) && is_slump(spans[place].work as f64, median(|span| span.work))
+    };
+    let begins = |place: &usize| {
+        is_low(*place, 1.0) && !(place - BETWEEN_SPANS..*place).any(|before| is_low(before, 1.0))
+    };
+    let newest = (MEDIAN_SPANS + BETWEEN_SPANS..USUAL_SPANS).rfind(begins);
+    let running_ms = now_ms % SPAN_MS;
+    let is_low_now =
+        running_ms >= RUNNING_MIN_MS && is_low(USUAL_SPANS, running_ms as f64 / SPAN_MS as f64);
+    Ok(Pool {
+        is_in_slump: is_low_now || is_low(USUAL_SPANS - 1, 1.0),
+        slump_ms: newest.map(|place| day.since_ms + place as u64 * SPAN_MS),
+    })
+}

@@ -1,0 +1,106 @@
+//! What the ways over HTTP share: a request with deadlines, and what an answer says.
+
+use std::error::Error;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::StatusCode;
+use hyper::header::{CONTENT_TYPE, RETRY_AFTER};
+use hyper::http::request::Builder;
+use serde_json::Value;
+use tokio::time::{Instant, timeout, timeout_at};
+use url::{Url, form_urlencoded};
+
+use crate::guard::Guard;
+use crate::http::{self, Client, HttpError};
+use crate::{Failure, FailureKind};
+
+const CONNECT: Duration = Duration::from_secs(10);
+const ANSWER: Duration = Duration::from_secs(15);
+
+pub(super) const JSON: &str = "application/json";
+pub(super) const FORM: &str = "application/x-www-form-urlencoded";
+
+pub(super) type Request = hyper::Request<Full<Bytes>>;
+
+pub(super) struct Answer {
+    pub(super) status: StatusCode,
+    /// Null when the body is none.
+    pub(super) json: Value,
+    body: Bytes,
+    retry_after_s: Option<u64>,
+}
+
+impl Answer {
+    /// With the words at a JSON pointer, or else with the body.
+    pub(super) fn failure(&self, kind: FailureKind, words_at: &str) -> Failure {
+        let words = self.json.pointer(words_at).and_then(Value::as_str);
+        let words = words.map_or_else(|| String::from_utf8_lossy(&self.body), Into::into);
+        // Where Discord and Telegram say it.
+        let in_body = ["/retry_after", "/parameters/retry_after"]
+            .iter()
+            .find_map(|at| Some(self.json.pointer(at)?.as_f64()?.ceil() as u64));
+        Failure {
+            kind,
+            words: format!("HTTP {} {words}", self.status.as_u16()),
+            pause_s: in_body.or(self.retry_after_s).unwrap_or_default(),
+        }
+    }
+}
+
+pub(super) async fn call(
+    client: &Client,
+    guard: Option<&Guard>,
+    request: Request,
+) -> Result<Answer, Failure> {
+    let opened = timeout(CONNECT, client.open(request.uri(), guard)).await;
+    let stream = opened.map_err(|_| FailureKind::Later.saying("no connection in time"))??;
+    let deadline = Instant::now() + ANSWER;
+    let head = timeout_at(deadline, http::exchange(stream, request)).await;
+    let head = head.map_err(|_| FailureKind::Unknown.saying("no answer in time"))??;
+    let (head, body) = head.into_parts();
+    // The status stands, whatever becomes of the rest.
+    let body = timeout_at(deadline, http::read(body)).await;
+    let body = body.ok().and_then(Result::ok).unwrap_or_default();
+    let retry_after = head.headers.get(RETRY_AFTER);
+    Ok(Answer {
+        status: head.status,
+        json: serde_json::from_slice(&body).unwrap_or_default(),
+        body,
+        retry_after_s: retry_after.and_then(|after| after.to_str().ok()?.parse().ok()),
+    })
+}
+
+pub(super) fn parse(url: &str) -> Result<Url, Failure> {
+    Url::parse(url).map_err(|_| HttpError::Url.into())
+}
+
+pub(super) fn post(url: &str, content_type: &str) -> Builder {
+    hyper::Request::post(url).header(CONTENT_TYPE, content_type)
+}
+
+pub(super) fn with_body(head: Builder, body: String) -> Result<Request, Failure> {
+    head.body(Full::from(body))
+        .map_err(|error| FailureKind::Failed.saying(format!("no request can be made: {error}")))
+}
+
+pub(super) fn form(fields: &[(&str, &str)]) -> String {
+    form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(fields)
+        .finish()
+}
+
+impl From<HttpError> for Failure {
+    fn from(error: HttpError) -> Self {
+        let kind = match error {
+            HttpError::Url | HttpError::NotPublic => FailureKind::Refused,
+            HttpError::Resolve(_) | HttpError::Connect(_) | HttpError::Tls(_) => FailureKind::Later,
+            HttpError::Exchange(_) => FailureKind::Unknown,
+        };
+        kind.saying(match error.source() {
+            Some(cause) => format!("{error}: {cause}"),
+            None => error.to_string(),
+        })
+    }
+}

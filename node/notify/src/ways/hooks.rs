@@ -1,0 +1,113 @@
+//! The ways whose URL an account names: signed webhooks, Discord and ntfy.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use hyper::header::AUTHORIZATION;
+use ring::hmac;
+use serde_json::json;
+
+use super::call::{Answer, JSON, Request, parse, post, with_body};
+use crate::message::cut;
+use crate::{Failure, FailureKind, Message, Way};
+
+const DISCORD_BYTES_MAX: usize = 2_000;
+/// No preview below the link.
+const DISCORD_SUPPRESS_EMBEDS: u32 = 1 << 2;
+
+/// The header `webhook-signature` of Standard Webhooks; none when the secret is not base64.
+pub fn webhook_signature(secret: &str, id: &str, timestamp_s: u64, body: &str) -> Option<String> {
+    let key = BASE64_STANDARD
+        .decode(secret.trim_start_matches("whsec_"))
+        .ok()?;
+    let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
+    let tag = hmac::sign(&key, format!("{id}.{timestamp_s}.{body}").as_bytes());
+    Some(format!("v1,{}", BASE64_STANDARD.encode(tag)))
+}
+
+pub(super) fn webhook(
+    url: &str,
+    secret: Option<&str>,
+    pool: &str,
+    message: &Message,
+    now_ms: u64,
+) -> Result<Request, Failure> {
+    let data = json!({
+        "pool": pool,
+        "title": message.title,
+        "text": message.text,
+        "link": message.link,
+        "facts": message.facts,
+        "more": message.more,
+    });
+    let body = json!({ "type": message.kind, "data": data }).to_string();
+    let (id, now_s) = (format!("msg_{}", message.id), now_ms / 1_000);
+    let mut head = post(url, JSON)
+        .header("webhook-id", &id)
+        .header("webhook-timestamp", now_s);
+    if let Some(secret) = secret {
+        let signature = webhook_signature(secret, &id, now_s, &body)
+            .ok_or_else(|| FailureKind::Failed.saying("the secret is not base64"))?;
+        head = head.header("webhook-signature", signature);
+    }
+    with_body(head, body)
+}
+
+pub(super) fn discord(url: &str, pool: &str, message: &Message) -> Result<Request, Failure> {
+    let mut url = parse(url)?;
+    // Without it the answer does not say whether the message was stored.
+    url.query_pairs_mut().append_pair("wait", "true");
+    let mut text = String::new();
+    for character in format!("{}\n{}", message.headline(pool), message.text).chars() {
+        if r"\*_~`|<>[]#-@:".contains(character) {
+            text.push('\\');
+        }
+        text.push(character);
+    }
+    let room = DISCORD_BYTES_MAX.saturating_sub(message.linked("").len());
+    let body = json!({
+        "content": message.linked(&cut(&text, room)),
+        "allowed_mentions": { "parse": [] },
+        "flags": DISCORD_SUPPRESS_EMBEDS,
+    });
+    with_body(post(url.as_str(), JSON), body.to_string())
+}
+
+/// As JSON to the server's root, so that no text stands in a header.
+pub(super) fn ntfy(
+    url: &str,
+    token: Option<&str>,
+    pool: &str,
+    message: &Message,
+) -> Result<Request, Failure> {
+    let mut url = parse(url)?;
+    let mut body = json!({
+        "topic": url.path().trim_start_matches('/'),
+        "title": message.headline(pool),
+        "message": message.text,
+    });
+    if let Some(link) = &message.link {
+        body["click"] = json!(link);
+    }
+    url.set_path("/");
+    let mut head = post(url.as_str(), JSON);
+    if let Some(token) = token {
+        head = head.header(AUTHORIZATION, format!("Bearer {token}"));
+    }
+    with_body(head, body.to_string())
+}
+
+pub(super) fn judge(way: Way, answer: &Answer) -> Result<(), Failure> {
+    let kind = match (way, answer.status.as_u16()) {
+        (_, 200..300) => return Ok(()),
+        (_, 410) | (Way::Discord, 401 | 404) => FailureKind::Gone,
+        (_, 500..) => FailureKind::Unknown,
+        // Somebody's own program answers anything while it is being set up anew.
+        (_, 408 | 429) | (Way::Webhook, _) => FailureKind::Later,
+        _ => FailureKind::Refused,
+    };
+    let words_at = if way == Way::Ntfy {
+        "/error"
+    } else {
+        "/message"
+    };
+    Err(answer.failure(kind, words_at))
+}

@@ -1,0 +1,199 @@
+//! SMS of one segment. No provider can tell a second try from a second message, so only an answer
+//! that says "not taken" is [`FailureKind::Later`].
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use hyper::header::AUTHORIZATION;
+
+use super::call::{Answer, FORM, Request, call, form, post, with_body};
+use super::gateway;
+use crate::config::{require, require_url};
+use crate::contact::is_number;
+use crate::http::Client;
+use crate::message::cut;
+use crate::{ConfigError, Failure, FailureKind, Message, SmsConfig, SmsProvider};
+
+const SEGMENT_CHARS: usize = 160;
+/// The length of Twilio's ids.
+const SID_CHARS: usize = 34;
+
+/// With countries as numbers have them.
+pub(super) fn checked(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
+    for country in &mut config.countries {
+        *country = format!(
+            "+{}",
+            country.replace(' ', "").trim_start_matches(['+', '0'])
+        );
+    }
+    let countries = &config.countries;
+    let are_codes = !countries.is_empty() && countries.iter().all(|code| is_number(&code[1..]));
+    require(
+        are_codes,
+        "the countries of SMS",
+        "one or more calling codes such as \"+49\"",
+    )?;
+    let (SmsProvider::Twilio { url, .. }
+    | SmsProvider::Vonage { url, .. }
+    | SmsProvider::Gateway { url, .. }) = &config.provider;
+    require_url(url, "the url for SMS")?;
+    let sample = |to, text| {
+        let request = request(&config.provider, to, text, "0").ok()?;
+        Some(format!("{request:?}"))
+    };
+    let (first, what) = (sample("+1", "a"), "the request for SMS");
+    require(
+        first.is_some(),
+        what,
+        "valid HTTP in method, URL and headers",
+    )?;
+    let has_both = first != sample("+2", "a") && first != sample("+1", "b");
+    require(has_both, what, "a template with {to} and {text}")?;
+    if let SmsProvider::Gateway {
+        success: Some((pointer, _)),
+        ..
+    } = &config.provider
+    {
+        require(
+            pointer.starts_with('/'),
+            "the place of success",
+            "a JSON pointer such as /status",
+        )?;
+    }
+    Ok(config)
+}
+
+pub(super) fn secrets(config: &SmsConfig) -> Vec<String> {
+    match &config.provider {
+        SmsProvider::Twilio {
+            account_sid, token, ..
+        } => vec![account_sid.clone(), token.clone()],
+        SmsProvider::Vonage { key, secret, .. } => vec![key.clone(), secret.clone()],
+        SmsProvider::Gateway { secret, .. } => gateway::spellings(secret),
+    }
+}
+
+pub(super) async fn send(
+    client: &Client,
+    provider: &SmsProvider,
+    to: &str,
+    pool: &str,
+    message: &Message,
+) -> Result<(), Failure> {
+    let request = request(provider, to, &segment(pool, message), &message.id)?;
+    let answer = call(client, None, request).await?;
+    match provider {
+        SmsProvider::Twilio { .. } => judge_twilio(&answer),
+        SmsProvider::Vonage { .. } => judge_vonage(&answer),
+        SmsProvider::Gateway { success, .. } => gateway::judge(&answer, success.as_ref()),
+    }
+}
+
+/// One character that GSM-7 lacks would leave room for 70, and some that it has count twice.
+fn segment(pool: &str, message: &Message) -> String {
+    let narrow = |character| match character {
+        '\n' => ' ',
+        '[' | '{' => '(',
+        ']' | '}' => ')',
+        '\\' | '|' => '/',
+        '`' | '^' => '\'',
+        '~' => '-',
+        ' '..='z' => character,
+        _ => '?',
+    };
+    let whole = format!("{}. {}", message.headline(pool), message.text);
+    let text: String = whole.chars().map(narrow).collect();
+    match &message.link {
+        Some(link)
+            if text.len() + link.len() < SEGMENT_CHARS
+                && link.chars().all(|one| narrow(one) == one) =>
+        {
+            format!("{text} {link}")
+        }
+        _ => cut(&text, SEGMENT_CHARS),
+    }
+}
+
+fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Request, Failure> {
+    match provider {
+        SmsProvider::Twilio {
+            url,
+            account_sid,
+            token,
+            from,
+        } => {
+            let url = url.trim_end_matches('/');
+            let url = format!("{url}/2010-04-01/Accounts/{account_sid}/Messages.json");
+            let login = BASE64_STANDARD.encode(format!("{account_sid}:{token}"));
+            let is_service = from.starts_with("MG") && from.len() == SID_CHARS;
+            let sender = if is_service {
+                "MessagingServiceSid"
+            } else {
+                "From"
+            };
+            let head = post(&url, FORM).header(AUTHORIZATION, format!("Basic {login}"));
+            with_body(head, form(&[("To", to), (sender, from), ("Body", text)]))
+        }
+        SmsProvider::Vonage {
+            url,
+            key,
+            secret,
+            from,
+        } => {
+            let url = format!("{}/sms/json", url.trim_end_matches('/'));
+            let body = form(&[
+                ("api_key", key),
+                ("api_secret", secret),
+                ("from", from.trim_start_matches('+')),
+                ("to", to.trim_start_matches('+')),
+                ("text", text),
+                ("client-ref", id),
+            ]);
+            with_body(post(&url, FORM), body)
+        }
+        SmsProvider::Gateway {
+            method,
+            url,
+            headers,
+            body,
+            secret,
+            ..
+        } => {
+            let values = [
+                ("{to}", to),
+                ("{text}", text),
+                ("{id}", id),
+                ("{secret}", secret),
+            ];
+            gateway::request(method, url, headers, body, &values)
+        }
+    }
+}
+
+fn judge_twilio(answer: &Answer) -> Result<(), Failure> {
+    let kind = match (answer.status.as_u16(), answer.json["code"].as_u64()) {
+        (200..300, _) => return Ok(()),
+        // The receiver wrote STOP.
+        (400..500, Some(21610)) => FailureKind::Gone,
+        // No number, or no mobile one.
+        (400..500, Some(21211 | 21614)) => FailureKind::Refused,
+        // Credentials, the rate, a full queue.
+        (401 | 429, _) | (400..500, Some(21611)) => FailureKind::Later,
+        (400..500, _) => FailureKind::Failed,
+        _ => FailureKind::Unknown,
+    };
+    Err(answer.failure(kind, "/message"))
+}
+
+/// Its refusals come with HTTP 200.
+fn judge_vonage(answer: &Answer) -> Result<(), Failure> {
+    let kind = match answer.json["messages"][0]["status"].as_str() {
+        Some("0") => return Ok(()),
+        // The rate, credentials, no credit, too many connections.
+        Some("1" | "4" | "9" | "10") => FailureKind::Later,
+        // The number is barred, or no longer in use.
+        Some("7" | "33") => FailureKind::Refused,
+        None if answer.status.is_client_error() => FailureKind::Later,
+        Some("5") | None => FailureKind::Unknown,
+        Some(_) => FailureKind::Failed,
+    };
+    Err(answer.failure(kind, "/messages/0/error-text"))
+}

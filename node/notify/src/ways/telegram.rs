@@ -1,0 +1,105 @@
+//! The pool's bot: it sends, and tells whoever writes `/start` the number of the chat, which
+//! Telegram's programs do not show.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::call::{JSON, call, post, with_body};
+use crate::config::{require, require_url};
+use crate::contact::is_made_of;
+use crate::http::Client;
+use crate::{ConfigError, Failure, FailureKind, TelegramConfig};
+
+/// How long Telegram may keep a question for news open; less than a call may take.
+const POLL_S: u64 = 10;
+/// With the pause, it leaves most of the bot's rate to notices.
+const UPDATES_MAX: u64 = 5;
+const PAUSE: Duration = Duration::from_secs(1);
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
+
+pub(crate) struct Bot {
+    config: TelegramConfig,
+    client: Client,
+}
+
+impl Bot {
+    pub(super) fn new(config: TelegramConfig, client: Client) -> Result<Self, ConfigError> {
+        require_url(&config.url, "Telegram's url")?;
+        let is_token = is_made_of(&config.token, ":-_");
+        require(
+            is_token,
+            "Telegram's token",
+            "as BotFather gives it, such as 123456:ABC-def",
+        )?;
+        Ok(Self { config, client })
+    }
+
+    /// Without `parse_mode`, nothing in the text is markup.
+    pub(super) async fn send(&self, chat: &str, text: &str) -> Result<(), Failure> {
+        let preview = json!({ "is_disabled": true });
+        let body = json!({ "chat_id": chat, "text": text, "link_preview_options": preview });
+        self.ask("sendMessage", body).await.map(drop)
+    }
+
+    /// Never ends. Only one process may ask for a bot's news: the leader.
+    pub(crate) async fn greet(&self) {
+        let mut offset = 0;
+        loop {
+            match self.greet_from(offset).await {
+                Ok(next) => offset = next,
+                Err(failure) => {
+                    tracing::warn!(%failure, "Telegram does not tell what was written to the bot");
+                    tokio::time::sleep(PAUSE_AFTER_FAILURE).await;
+                }
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    /// Returns the offset that confirms what was read; 0 asks for whatever is not confirmed.
+    async fn greet_from(&self, offset: u64) -> Result<u64, Failure> {
+        let question = json!({
+            "offset": offset,
+            "limit": UPDATES_MAX,
+            "timeout": POLL_S,
+            "allowed_updates": ["message"],
+        });
+        let updates = self.ask("getUpdates", question).await?;
+        let mut next = 0;
+        for update in updates.as_array().map_or(&[][..], Vec::as_slice) {
+            next = update["update_id"]
+                .as_u64()
+                .unwrap_or_default()
+                .saturating_add(1);
+            let message = &update["message"];
+            if let Some(chat) = message["chat"]["id"].as_i64()
+                && message["text"]
+                    .as_str()
+                    .is_some_and(|text| text.starts_with("/start"))
+            {
+                let text = format!("This chat has the number {chat}. Enter it in your account.");
+                // Whoever gets no answer writes again.
+                let _ = self.send(&chat.to_string(), &text).await;
+            }
+        }
+        Ok(next)
+    }
+
+    async fn ask(&self, method: &str, body: Value) -> Result<Value, Failure> {
+        let TelegramConfig { url, token } = &self.config;
+        let url = format!("{}/bot{token}/{method}", url.trim_end_matches('/'));
+        let request = with_body(post(&url, JSON), body.to_string())?;
+        let answer = call(&self.client, None, request).await?;
+        // A status without `ok` is that of something on the way, and says nothing of the chat.
+        let kind = match (answer.json["ok"].as_bool(), answer.status.as_u16()) {
+            (Some(true), _) => return Ok(answer.json["result"].clone()),
+            (Some(false), 403) => FailureKind::Gone,
+            (Some(false), 400) => FailureKind::Refused,
+            (_, 400..500) => FailureKind::Later,
+            _ => FailureKind::Unknown,
+        };
+        let secrets = token.split(':').map(str::to_owned).collect();
+        Err(answer.failure(kind, "/description").hiding(secrets))
+    }
+}

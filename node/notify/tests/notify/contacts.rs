@@ -1,0 +1,134 @@
+//! Contacts and settings as people type them. Nothing is sent here.
+
+use raftpool_notify::{Config, ContactError, Way, Ways};
+
+use crate::internet::{Internet, config};
+use crate::relay::mail_config;
+use crate::ways::gateway;
+
+fn all_ways() -> Config {
+    let mail = Some(mail_config(0));
+    Config { mail, ..config() }
+}
+
+#[tokio::test]
+async fn a_contact_has_one_form_however_it_is_typed() {
+    let ways = Internet::start().await.ways(all_ways());
+    for (way, typed, kept) in [
+        (
+            Way::Mail,
+            " Miner+Pool@Example.ORG\n",
+            "miner+pool@example.org",
+        ),
+        (Way::Mail, "A Miner <a@example.org>", "a@example.org"),
+        (
+            Way::Mail,
+            "mailto:a@bücher.example",
+            "a@xn--bcher-kva.example",
+        ),
+        (Way::Sms, "+44 (0) 7700-900.123", "+447700900123"),
+        (
+            Way::Sms,
+            "\u{202a}0044\u{a0}7700/900123\u{202c}",
+            "+447700900123",
+        ),
+        (Way::Telegram, " -100123 ", "-100123"),
+        (
+            Way::Webhook,
+            "HTTPS://Hook.test:443/In/#top",
+            "https://hook.test/In/",
+        ),
+        (Way::Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
+        (
+            Way::Discord,
+            "d.test/api/v10/webhooks/1/a",
+            "https://d.test/api/v10/webhooks/1/a",
+        ),
+    ] {
+        assert_eq!(ways.check(way, typed).as_deref(), Ok(kept));
+        assert_eq!(ways.check(way, kept).as_deref(), Ok(kept));
+    }
+}
+
+#[tokio::test]
+async fn what_is_no_contact_is_refused_with_the_cause() {
+    let internet = Internet::start().await;
+    let ways = internet.ways(all_ways());
+    for (way, typed, cause) in [
+        (
+            Way::Mail,
+            "a@example.org\r\nRCPT TO:<b@example.org>",
+            "one line",
+        ),
+        (Way::Mail, "a@example.org, b@example.org", "e-mail address"),
+        (Way::Mail, "\"a b\"@example.org", "e-mail address"),
+        (Way::Mail, "a%inner.test@example.org", "e-mail address"),
+        (Way::Mail, "root@localhost", "e-mail address"),
+        (Way::Mail, "root@[10.0.0.1]", "e-mail address"),
+        (Way::Sms, "07700 900123", "with its country"),
+        (Way::Sms, "+1 202 555 0100", "begin with +44, +49"),
+        (Way::Telegram, "@miner", "/start"),
+        (Way::Webhook, "http://hook.test/", "https://"),
+        (Way::Webhook, "https://a:b@hook.test/", "without user"),
+        (Way::Webhook, "https://hook.test:8443/", "port 443"),
+        (
+            Way::Webhook,
+            &format!("hook.test/{}", "ä".repeat(100)),
+            "400",
+        ),
+        (
+            Way::Discord,
+            "https://discord.test/channels/1/2",
+            "webhook's URL",
+        ),
+        (Way::Ntfy, "my-rigs", "topic's URL"),
+    ] {
+        let error = ways.check(way, typed).unwrap_err().to_string();
+        assert!(error.contains(cause), "{typed}: {error}");
+    }
+    let none = internet.ways(Config::default());
+    for way in Way::ALL {
+        assert!(ways.check(way, " ").is_err());
+        assert_eq!(none.check(way, "1"), Err(ContactError::NotOffered(way)));
+    }
+}
+
+#[tokio::test]
+async fn a_setting_that_cannot_work_is_refused_at_the_start() {
+    let internet = Internet::start().await;
+    let changed = |change: fn(&mut Config)| {
+        let mut config = all_ways();
+        change(&mut config);
+        config
+    };
+    for (config, cause) in [
+        (
+            changed(|all| all.mail.as_mut().unwrap().from += "\r\nBcc: x"),
+            "sender",
+        ),
+        (
+            changed(|all| all.mail.as_mut().unwrap().host += ":587"),
+            "without a port",
+        ),
+        (
+            changed(|all| all.sms.as_mut().unwrap().countries.push("DE".into())),
+            "calling codes",
+        ),
+        (
+            changed(|all| all.telegram.as_mut().unwrap().token += "/x"),
+            "token",
+        ),
+        (
+            changed(|all| all.authorities_pem = Some(b"none".into())),
+            "authority",
+        ),
+        (
+            gateway("POST", "/", "to={to}&text={message}", None),
+            "{text}",
+        ),
+        (gateway("PO ST", "/", "to={to}&text={text}", None), "method"),
+    ] {
+        let error = Ways::on(internet.clone(), config, internet.clock.clone()).err();
+        assert!(error.unwrap().to_string().contains(cause), "{cause}");
+    }
+}

@@ -1,0 +1,278 @@
+//! A network in which every connection, whichever address was asked for, ends at one HTTPS server
+//! on loopback. Names are answered from memory and addresses only written down, so that not even a
+//! broken guard can send a packet elsewhere.
+
+use std::collections::VecDeque;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::{HeaderMap, Request, Response};
+use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
+use raftpool_ledger::Clock;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_notify::http::Network;
+use raftpool_notify::{
+    Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Way, Ways,
+};
+use rcgen::{CertifiedKey, KeyPair};
+use serde_json::Value;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::pki_types::PrivateKeyDer;
+use tokio_rustls::rustls::{ServerConfig, crypto};
+
+use crate::services::{self, BOT_TOKEN, TWILIO_SID};
+
+/// What names stand for unless a test says otherwise.
+pub const PUBLIC: &str = "203.0.114.7";
+/// 2024-03-30 12:00 UTC; in the night after it, Europe changes to summer time.
+pub const START_MS: u64 = 1_711_800_000_000;
+pub const DEADLINE: Duration = Duration::from_secs(120);
+pub const WEBHOOK_SECRET: &str = "whsec_c2VjcmV0IG9mIHRoZSB0ZXN0cw==";
+
+pub static CERTIFICATE: LazyLock<CertifiedKey<KeyPair>> = LazyLock::new(|| {
+    let hosts = [
+        "twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow",
+    ];
+    let mut names = hosts.map(|host| format!("{host}.test")).to_vec();
+    names.push("127.0.0.1".into());
+    rcgen::generate_simple_self_signed(names).unwrap()
+});
+
+pub struct TestClock(pub AtomicU64);
+
+impl Clock for TestClock {
+    fn now_ms(&self) -> u64 {
+        self.0.load(Ordering::SeqCst)
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct Seen {
+    pub method: String,
+    pub path: String,
+    pub body: String,
+    headers: HeaderMap,
+}
+
+impl Seen {
+    pub fn header(&self, name: &str) -> &str {
+        self.headers
+            .get(name)
+            .map_or("", |value| value.to_str().unwrap())
+    }
+
+    pub fn fields(&self) -> Value {
+        match self.header("content-type") {
+            "application/json" => serde_json::from_str(&self.body).unwrap(),
+            _ => url::form_urlencoded::parse(self.body.as_bytes()).collect(),
+        }
+    }
+}
+
+pub enum Reply {
+    Json(u16, Value),
+    Header(u16, &'static str, &'static str),
+    /// Takes the request and closes the connection.
+    Drop,
+}
+
+pub struct Internet {
+    pub server: SocketAddr,
+    pub clock: Arc<TestClock>,
+    /// What the next look-ups give.
+    pub addresses: Mutex<VecDeque<Vec<IpAddr>>>,
+    pub dialled: Mutex<Vec<SocketAddr>>,
+    replies: Mutex<VecDeque<Reply>>,
+    seen: watch::Sender<Vec<Seen>>,
+}
+
+impl Internet {
+    pub async fn start() -> Arc<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let internet = Arc::new(Self {
+            server: listener.local_addr().unwrap(),
+            clock: Arc::new(TestClock(START_MS.into())),
+            addresses: Mutex::default(),
+            dialled: Mutex::default(),
+            replies: Mutex::default(),
+            seen: watch::Sender::default(),
+        });
+        tokio::spawn(internet.clone().serve(listener));
+        internet
+    }
+
+    pub fn ways(self: &Arc<Self>, config: Config) -> Ways {
+        Ways::on(self.clone(), config, self.clock.clone()).unwrap()
+    }
+
+    /// In place of the next answer of success.
+    pub fn reply(&self, reply: Reply) {
+        self.replies.lock().push_back(reply);
+    }
+
+    /// What has arrived since the last call.
+    pub fn take(&self) -> Vec<Seen> {
+        self.seen.send_replace(Vec::new())
+    }
+
+    #[track_caller]
+    pub fn one(&self) -> Seen {
+        let [seen] = self.take().try_into().unwrap();
+        seen
+    }
+
+    pub async fn wait_for(&self, is_it: impl Fn(&Seen) -> bool) {
+        let mut seen = self.seen.subscribe();
+        let arrival = seen.wait_for(|seen| seen.iter().any(&is_it));
+        tokio::time::timeout(DEADLINE, arrival)
+            .await
+            .unwrap()
+            .unwrap();
+    }
+
+    async fn serve(self: Arc<Self>, listener: TcpListener) {
+        let key = PrivateKeyDer::Pkcs8(CERTIFICATE.signing_key.serialize_der().into());
+        let tls = ServerConfig::builder_with_provider(crypto::ring::default_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(vec![CERTIFICATE.cert.der().clone()], key);
+        let tls = TlsAcceptor::from(Arc::new(tls.unwrap()));
+        while let Ok((stream, _)) = listener.accept().await {
+            let _ = stream.set_nodelay(true);
+            let (internet, accepting) = (self.clone(), tls.accept(stream));
+            tokio::spawn(async move {
+                let stream = TokioIo::new(accepting.await.ok()?);
+                let service = hyper::service::service_fn(|asked| internet.clone().answer(asked));
+                http1::Builder::new()
+                    .serve_connection(stream, service)
+                    .await
+                    .ok()
+            });
+        }
+    }
+
+    async fn answer(
+        self: Arc<Self>,
+        asked: Request<Incoming>,
+    ) -> io::Result<Response<Full<Bytes>>> {
+        let (head, body) = asked.into_parts();
+        let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
+        let seen = Seen {
+            method: head.method.to_string(),
+            path: head.uri.to_string(),
+            body: String::from_utf8(body.into()).unwrap(),
+            headers: head.headers,
+        };
+        // What is not as described does not arrive.
+        let (status, success) = services::answer(&seen).unwrap();
+        self.seen.send_modify(|all| all.push(seen.clone()));
+        if seen.header("host") == "slow.test" {
+            return std::future::pending().await;
+        }
+        let reply = self.replies.lock().pop_front();
+        let answer = match reply.unwrap_or(Reply::Json(status, success)) {
+            Reply::Json(status, body) => Response::builder()
+                .status(status)
+                .body(body.to_string().into()),
+            Reply::Header(status, name, value) => Response::builder()
+                .status(status)
+                .header(name, value)
+                .body(Full::default()),
+            Reply::Drop => return Err(io::ErrorKind::ConnectionAborted.into()),
+        };
+        Ok(answer.unwrap())
+    }
+}
+
+impl Network for Internet {
+    fn resolve<'a>(&'a self, _: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>> {
+        let next = self.addresses.lock().pop_front();
+        Box::pin(async { Ok(next.unwrap_or_else(|| vec![PUBLIC.parse().unwrap()])) })
+    }
+
+    fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>> {
+        self.dialled.lock().push(target);
+        Box::pin(TcpStream::connect(self.server))
+    }
+}
+
+/// Every way but mail, with SMS by Vonage.
+pub fn config() -> Config {
+    with_sms(SmsProvider::Vonage {
+        url: "https://vonage.test".into(),
+        key: "abcd1234".into(),
+        secret: "secret-of-vonage".into(),
+        from: "Pool".into(),
+    })
+}
+
+pub fn twilio(from: &str) -> Config {
+    with_sms(SmsProvider::Twilio {
+        url: "https://twilio.test/".into(),
+        account_sid: TWILIO_SID.into(),
+        token: "twilio-token".into(),
+        from: from.into(),
+    })
+}
+
+pub fn with_sms(provider: SmsProvider) -> Config {
+    Config {
+        pool_name: "Pool".into(),
+        sms: Some(SmsConfig {
+            provider,
+            countries: vec!["+44".into(), "0049".into()],
+            daily_max: 200,
+        }),
+        telegram: Some(TelegramConfig {
+            url: "https://telegram.test".into(),
+            token: BOT_TOKEN.into(),
+        }),
+        has_webhooks: true,
+        authorities_pem: Some(CERTIFICATE.cert.pem().into_bytes()),
+        ..Config::default()
+    }
+}
+
+pub fn contact(way: Way) -> Contact {
+    let (to, secret) = match way {
+        Way::Mail => ("miner@example.org", None),
+        Way::Sms => ("+447700900123", None),
+        Way::Webhook => ("https://hook.test/in?key=hook-key", Some(WEBHOOK_SECRET)),
+        Way::Telegram => ("-1001234", None),
+        Way::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
+        Way::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
+    };
+    Contact {
+        way,
+        to: to.into(),
+        secret: secret.map(Into::into),
+    }
+}
+
+pub fn contact_at(way: Way, to: &str) -> Contact {
+    Contact {
+        to: to.into(),
+        ..contact(way)
+    }
+}
+
+pub fn message() -> Message {
+    Message::new(
+        [0xab; 16],
+        "test",
+        "A test",
+        "It works.",
+        Some("https://pool.test/a"),
+    )
+}

@@ -1,0 +1,271 @@
+//! The sender on the real ledger: when a notice goes, and what the books say afterwards.
+
+use std::time::Duration;
+
+use raftpool_ledger::command::QuietHours;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::{CredentialKind, NoticeKind};
+use raftpool_ledger::testing;
+use raftpool_ledger::view::{ContactState, NoticeState};
+use raftpool_notify::{Sender, Service, Way};
+use serde_json::json;
+use tokio_util::sync::CancellationToken;
+
+use crate::internet::{Reply, START_MS, config, contact, contact_at};
+use crate::pool::{DAY_MINUTES, MINUTE_MS, Pool, keys, send, share};
+use crate::relay::Relay;
+
+async fn with_a_notice(way: Way) -> Pool {
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact(way));
+    pool.raise(1, "rig");
+    pool
+}
+
+fn contact_state(pool: &Pool) -> ContactState {
+    pool.read(|view| view.notice_settings(1)).contacts[0].state()
+}
+
+#[tokio::test]
+async fn a_mail_that_was_taken_without_an_answer_comes_again_with_the_same_id() {
+    let mut relay = Relay::start("starttls").await;
+    let pool = Pool::new(relay.config()).await;
+    pool.account(1, &contact_at(Way::Mail, "dropped@example.org"));
+    pool.raise(1, "rig");
+    pool.send().await;
+    let first = relay.one().await;
+    assert_eq!(
+        first["headers"]["list-unsubscribe"],
+        "<https://pool.test/off/1/1>"
+    );
+    assert_eq!(
+        first["headers"]["list-unsubscribe-post"],
+        "List-Unsubscribe=One-Click"
+    );
+    pool.pass(1);
+    pool.send().await;
+    assert_eq!(
+        relay.one().await["headers"]["message-id"],
+        first["headers"]["message-id"]
+    );
+    assert_eq!(pool.newest(1).state(), NoticeState::Sent);
+    pool.assert_metric(r#"total{result="retry",way="mail"} 1"#);
+    pool.assert_metric(r#"total{result="sent",way="mail"} 1"#);
+}
+
+#[tokio::test]
+async fn three_refusals_switch_a_mailbox_off_and_the_log_never_has_it() {
+    let relay = Relay::start("starttls").await;
+    let pool = Pool::new(relay.config()).await;
+    pool.account(1, &contact_at(Way::Mail, "nobody@example.org"));
+    for state in [ContactState::On, ContactState::On, ContactState::Bounced] {
+        pool.pass(60);
+        pool.raise(1, "rig");
+        pool.send().await;
+        assert_eq!(contact_state(&pool), state);
+    }
+    let log = format!("{:?}", pool.cluster.proposals()).to_lowercase();
+    assert!(log.contains("recipient address rejected") && !log.contains("nobody"));
+}
+
+#[tokio::test]
+async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410() {
+    let pool = with_a_notice(Way::Webhook).await;
+    let mut pauses = Vec::new();
+    loop {
+        pool.internet
+            .reply(Reply::Header(503, "retry-after", "180"));
+        assert_eq!(pool.told().await.len(), 1);
+        let notice = pool.newest(1);
+        if notice.state() != NoticeState::Waiting {
+            break;
+        }
+        pauses.push((notice.due_at_ms - pool.now_ms()) / MINUTE_MS);
+        pool.pass(*pauses.last().unwrap());
+    }
+    assert_eq!(
+        pauses,
+        [3, 3, 4, 8, 16, 32, 64, 128, 240, 240, 240, 240, 240]
+    );
+    assert_eq!(contact_state(&pool), ContactState::On);
+    pool.raise(1, "rig");
+    pool.internet.reply(Reply::Json(410, json!({})));
+    pool.send().await;
+    assert_eq!(contact_state(&pool), ContactState::Bounced);
+}
+
+#[tokio::test]
+async fn an_sms_is_tried_again_only_when_it_has_surely_not_gone() {
+    let pool = with_a_notice(Way::Sms).await;
+    pool.internet
+        .reply(Reply::Json(200, json!({ "messages": [{ "status": "1" }] })));
+    pool.internet.reply(Reply::Drop);
+    for expected in [
+        (1, NoticeState::Waiting),
+        (1, NoticeState::Unknown),
+        (0, NoticeState::Unknown),
+    ] {
+        pool.send().await;
+        assert_eq!(
+            (pool.internet.take().len(), pool.newest(1).state()),
+            expected
+        );
+        pool.pass(60);
+    }
+}
+
+#[tokio::test]
+async fn sms_beyond_the_pools_budget_are_not_sent() {
+    let mut config = config();
+    config.sms.as_mut().unwrap().daily_max = 3;
+    let pool = Pool::new(config).await;
+    (1..=5).for_each(|user| pool.account(user, &contact(Way::Sms)));
+    pool.pass(DAY_MINUTES);
+    (1..=5).for_each(|user| pool.raise(user, "rig"));
+    pool.send().await;
+    assert_eq!(
+        (pool.internet.take().len(), pool.newest(5).state()),
+        (3, NoticeState::Dropped)
+    );
+}
+
+#[tokio::test]
+async fn quiet_hours_follow_the_zone_into_summer_time_and_let_a_log_in_through() {
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact(Way::Webhook));
+    pool.change(1, Change::SetTimeZone("Europe/Berlin".into()));
+    // This night has no 02:30.
+    let hours = QuietHours {
+        from_minute: 22 * 60,
+        until_minute: 150,
+    };
+    pool.change(1, Change::SetQuietHours(hours));
+    pool.pass(9 * 60);
+    pool.raise(1, "a");
+    pool.apply(testing::log_in(1, CredentialKind::Session, "another"));
+    let log_in = "New log-in as user1 | Somebody logged in on 30 Mar 22:00 CET. If not you, change your password.";
+    assert_eq!(pool.told().await, [log_in]);
+    pool.pass(4 * 60 - 1);
+    pool.raise(1, "b");
+    assert!(pool.told().await.is_empty());
+    pool.pass(1);
+    let both = "No shares from a and 1 more | \
+        Worker a (...miner1) is silent since 30 Mar 22:00 CET.\n\
+        Worker b (...miner1) is silent since 31 Mar 01:59 CET.";
+    assert_eq!(pool.told().await, [both]);
+}
+
+#[tokio::test]
+async fn a_follower_sends_nothing_and_a_leader_without_the_key_loses_nothing() {
+    let pool = with_a_notice(Way::Sms).await;
+    pool.elect(2);
+    pool.send().await;
+    pool.elect(1);
+    pool.pass(2);
+    send(Service {
+        keys: keys(2),
+        ..pool.service()
+    })
+    .await;
+    assert!(pool.internet.take().is_empty());
+    pool.assert_metric("oldest_due_seconds 120");
+    pool.assert_metric("waiting 1");
+    pool.pass(10);
+    pool.send().await;
+    assert_eq!(pool.newest(1).state(), NoticeState::Sent);
+}
+
+#[tokio::test]
+async fn a_receiver_that_never_answers_keeps_nobody_else_waiting() {
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact_at(Way::Webhook, "https://slow.test/"));
+    pool.account(2, &contact(Way::Webhook));
+    let mut sender = Sender::new(pool.service().into());
+    for user in [1, 1, 2] {
+        pool.raise(user, "rig");
+        sender.send_due(Duration::ZERO).await.unwrap();
+    }
+    pool.internet
+        .wait_for(|seen| seen.header("host") == "hook.test")
+        .await;
+    let slow = pool.read(|view| view.user_notices(1, None, 9));
+    let claims: Vec<_> = slow
+        .iter()
+        .map(|notice| (notice.tries, notice.is_claimed))
+        .collect();
+    assert_eq!(claims, [(0, false), (1, true)]);
+}
+
+#[tokio::test]
+async fn a_line_full_of_one_way_hides_no_other() {
+    let pool = Pool::new(config()).await;
+    let last = 1_100;
+    for user in 1..last {
+        // Only so many register in a day.
+        pool.pass(2);
+        pool.account(user, &contact_at(Way::Ntfy, "https://slow.test/rigs"));
+        pool.raise(user, "rig");
+    }
+    pool.account(last, &contact(Way::Webhook));
+    pool.raise(last, "rig");
+    let mut sender = Sender::new(pool.service().into());
+    for tries in [0, 1] {
+        sender.send_due(Duration::ZERO).await.unwrap();
+        assert_eq!(pool.newest(last).tries, tries);
+        pool.pass(1);
+    }
+}
+
+#[tokio::test]
+async fn housekeeping_forgets_old_notices_and_idle_accounts_and_else_proposes_nothing() {
+    let pool = with_a_notice(Way::Webhook).await;
+    pool.send().await;
+    let before = pool.cluster.proposal_count();
+    pool.service().sweep().await.unwrap();
+    pool.send().await;
+    assert_eq!(pool.cluster.proposal_count(), before);
+    for (days, is_kept) in [(8, true), (800, false)] {
+        pool.pass(days * DAY_MINUTES);
+        pool.service().sweep().await.unwrap();
+        let left = pool.read(|view| Ok((view.outbox()?.notices, view.user(1)?.is_some())));
+        assert_eq!(left, (0, is_kept));
+    }
+}
+
+#[tokio::test]
+async fn the_loops_begin_with_the_lead_greet_a_chat_and_tell_of_a_block() {
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact(Way::Webhook));
+    pool.switch_on(1, NoticeKind::BlockFound);
+    let start = json!({ "update_id": 41, "message": { "chat": { "id": -77 }, "text": "/start" } });
+    pool.internet
+        .reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
+    pool.elect(2);
+    let stop = CancellationToken::new();
+    let running = tokio::spawn(pool.service().run(stop.clone()));
+    tokio::task::yield_now().await;
+    pool.elect(1);
+    pool.internet
+        .wait_for(|seen| seen.body.contains("has the number -77"))
+        .await;
+    pool.apply(testing::record_block([1; 32], 9, share(1, "rig")));
+    pool.internet
+        .wait_for(|seen| seen.fields()["offset"] == 42)
+        .await;
+    pool.internet
+        .wait_for(|seen| seen.fields()["type"] == "block_found")
+        .await;
+    stop.cancel();
+    running.await.unwrap();
+    let hook = pool
+        .internet
+        .take()
+        .into_iter()
+        .find(|seen| seen.header("host") == "hook.test");
+    let data = hook.unwrap().fields()["data"].take();
+    assert_eq!(
+        data["text"],
+        "Worker rig (...miner1) found a block at height 9 on 30 Mar 12:00 UTC."
+    );
+    assert_eq!(data["facts"][0]["time_ms"], START_MS);
+}

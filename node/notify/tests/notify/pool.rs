@@ -1,0 +1,228 @@
+//! A pool in memory with the real ledger, accounts, and a clock that the test moves.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use parking_lot::Mutex;
+use prometheus::{Registry, TextEncoder};
+use raftpool_ledger::cluster::{self, BoxFuture, Leadership};
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Channel, Fact, Finding, NoticeKind, RaiseNotices, Share};
+use raftpool_ledger::testing::{self, MemoryCluster};
+use raftpool_ledger::view::{self, LedgerView, Notice};
+use raftpool_ledger::{Clock, Cluster, Outcome, compose};
+use raftpool_notify::{Alarm, Config, Contact, Host, Metrics, Sender, Service, Way, Ways};
+use raftpool_secrets::{Keyring, Purpose};
+
+use crate::internet::{DEADLINE, Internet};
+
+pub const MINUTE_MS: u64 = 60_000;
+pub const DAY_MINUTES: u64 = 1_440;
+
+#[derive(Default)]
+pub struct Program {
+    pub alarms: Mutex<Option<Vec<Alarm>>>,
+}
+
+impl Host for Program {
+    fn alarms(&self) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+        Box::pin(async { self.alarms.lock().clone() })
+    }
+
+    fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
+        Some(format!("https://pool.test/off/{user}/{contact}"))
+    }
+
+    fn amount(&self, atomic: u64) -> String {
+        format!("{atomic} units")
+    }
+}
+
+pub struct Pool {
+    pub cluster: Arc<MemoryCluster>,
+    pub internet: Arc<Internet>,
+    pub program: Arc<Program>,
+    ways: Arc<Ways>,
+    registry: Registry,
+    metrics: Metrics,
+}
+
+impl Pool {
+    pub async fn new(config: Config) -> Self {
+        let (internet, registry) = (Internet::start().await, Registry::new());
+        let pool = Self {
+            cluster: Arc::default(),
+            program: Arc::default(),
+            ways: Arc::new(internet.ways(config)),
+            metrics: Metrics::new(&registry).unwrap(),
+            internet,
+            registry,
+        };
+        pool.apply(testing::change_settings(testing::sample_settings()));
+        pool.apply(testing::finalize_version(1));
+        pool
+    }
+
+    pub fn service(&self) -> Service {
+        Service {
+            cluster: self.cluster.clone(),
+            clock: self.internet.clock.clone(),
+            ways: self.ways.clone(),
+            keys: keys(1),
+            host: self.program.clone(),
+            url: Some("https://pool.test/".into()),
+            metrics: self.metrics.clone(),
+        }
+    }
+
+    pub fn now_ms(&self) -> u64 {
+        self.internet.clock.now_ms()
+    }
+
+    pub fn pass(&self, minutes: u64) {
+        self.internet
+            .clock
+            .0
+            .fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
+    }
+
+    /// This node is number 1.
+    pub fn elect(&self, leader: u64) {
+        let term = self.cluster.leadership().term + 1;
+        self.cluster.set_leadership(Leadership {
+            node_id: 1,
+            term,
+            leader_id: Some(leader),
+        });
+    }
+
+    #[track_caller]
+    pub fn apply(&self, body: Body) {
+        let done = self
+            .cluster
+            .propose_now(compose("test", self.now_ms(), body))
+            .unwrap();
+        assert!(!matches!(done.outcome, Outcome::Rejected(_)), "{done:?}");
+    }
+
+    pub fn read<T: Send>(&self, query: impl FnOnce(LedgerView<'_>) -> view::Result<T> + Send) -> T {
+        cluster::read(&*self.cluster, |state| query(LedgerView::new(state))).unwrap()
+    }
+
+    pub fn batch(&self, shares: Vec<Share>) -> Body {
+        let last = self.read(|view| view.batches_of_node(1));
+        testing::credit_shares(last.unwrap_or_default().1 + 1, shares)
+    }
+
+    /// An account with an address of its own and one contact, which has the account's number.
+    pub fn account(&self, user: u64, contact: &Contact) {
+        let (name, miner) = (session(user), address(user));
+        self.apply(self.batch(vec![share(user, "first")]));
+        self.apply(testing::register_user(user, &name, &name));
+        self.apply(testing::follow_address(&name, &miner));
+        let plain = match &contact.secret {
+            Some(secret) => format!("{}\n{secret}", contact.to),
+            None => contact.to.clone(),
+        };
+        let sealed = keys(1).seal(
+            Purpose::CONTACT,
+            &user.to_be_bytes(),
+            plain.as_bytes(),
+            [0; 32],
+        );
+        let channel = match contact.way {
+            Way::Mail => Channel::Email,
+            Way::Sms => Channel::Sms,
+            Way::Webhook => Channel::Webhook,
+            Way::Telegram => Channel::Telegram,
+            Way::Discord => Channel::Discord,
+            Way::Ntfy => Channel::Ntfy,
+        };
+        self.apply(testing::add_contact(&name, user, channel, &sealed));
+        self.apply(testing::confirm_contact(user, user));
+    }
+
+    pub fn change(&self, user: u64, change: Change) {
+        self.apply(testing::as_user(&session(user), change));
+    }
+
+    pub fn switch_on(&self, user: u64, kind: NoticeKind) {
+        self.apply(testing::switch_notices(&session(user), kind, true));
+    }
+
+    /// Raises that a worker is silent from now on.
+    pub fn raise(&self, user_id: u64, worker: &str) {
+        let fact = Fact {
+            kind: NoticeKind::WorkerSilent.into(),
+            miner: address(user_id),
+            worker: Some(worker.into()),
+            since_ms: self.now_ms(),
+            ..Fact::default()
+        };
+        let key = self.cluster.proposal_count().to_string().into_bytes();
+        let findings = vec![Finding {
+            user_id,
+            key,
+            fact: Some(fact),
+            ..Finding::default()
+        }];
+        let term = self.cluster.leadership().term;
+        self.apply(Body::RaiseNotices(RaiseNotices { term, findings }));
+    }
+
+    /// By a sender that has just started.
+    pub async fn send(&self) {
+        send(self.service()).await;
+    }
+
+    /// Title and text of what webhooks get now.
+    pub async fn told(&self) -> Vec<String> {
+        self.send().await;
+        let bodies = self.internet.take().into_iter().map(|seen| seen.fields());
+        let told = bodies.map(|body| {
+            ["title", "text"]
+                .map(|part| body["data"][part].as_str().unwrap())
+                .join(" | ")
+        });
+        told.collect()
+    }
+
+    pub fn newest(&self, user: u64) -> Notice {
+        self.read(|view| view.user_notices(user, None, 1)).remove(0)
+    }
+
+    #[track_caller]
+    pub fn assert_metric(&self, line: &str) {
+        let all = TextEncoder
+            .encode_to_string(&self.registry.gather())
+            .unwrap();
+        assert!(all.contains(&format!("raftpool_notices_{line}\n")), "{all}");
+    }
+}
+
+pub async fn send(service: Service) {
+    let mut sender = Sender::new(service.into());
+    sender.send_due(DEADLINE).await.unwrap();
+    sender.land().await;
+}
+
+pub fn keys(id: u8) -> Arc<Keyring> {
+    Arc::new(Keyring::parse(&Keyring::line(id.into(), &[id; 32])).unwrap())
+}
+
+/// Also the account's name.
+pub fn session(user: u64) -> String {
+    format!("user{user}")
+}
+
+pub fn address(user: u64) -> String {
+    format!("xel:miner{user}")
+}
+
+pub fn share(user: u64, worker: &str) -> Share {
+    Share {
+        worker: worker.into(),
+        ..testing::sample_share(&address(user), 10_000, 1_000_000)
+    }
+}

@@ -1,0 +1,155 @@
+//! Workers of mixed speed for 30 days, share by share, under the real rules; then each stops,
+//! or falls to a quarter of its speed. `RAFTPOOL_TEST_WORKERS=10000` is the whole run.
+
+use raftpool_notify::judge::{History, SILENCE_MIN_MS, SPAN_MS, Tally, USUAL_SPANS, Verdict};
+
+use crate::setting;
+
+/// Seconds between shares, and the minutes within which a stop has to be told.
+const SPEEDS: [(u64, u64); 6] = [
+    (5, 6),
+    (10, 6),
+    (30, 16),
+    (60, 32),
+    (300, 200),
+    (1_800, 3_600),
+];
+const DAYS: usize = 30;
+const MINUTE_MS: u64 = 60_000;
+const DIFFICULTY: f64 = 100_000.0;
+/// Of the shares of a healthy worker.
+const REFUSED_PERCENT: u64 = 2;
+
+#[derive(Clone, Default)]
+struct Rig {
+    random: u64,
+    interval_ms: f64,
+    /// Of the usual difficulty; it moves every two hours or so, as that of steady workers does.
+    factor: f64,
+    now_ms: f64,
+    last_share_ms: f64,
+    history: History,
+    silences: u64,
+}
+
+impl Rig {
+    /// Knuth's generator of MMIX, which is quick without optimisation too.
+    fn draw(&mut self) -> u64 {
+        self.random = self
+            .random
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
+        self.random >> 16
+    }
+
+    fn work_a_span(&mut self) {
+        if self.draw() < (1 << 48) / 12 {
+            self.factor = 0.7 + 0.6 * self.draw() as f64 / (1u64 << 48) as f64;
+        }
+        let (end_ms, mean_ms) = (self.now_ms + SPAN_MS as f64, self.interval_ms * self.factor);
+        let (mut shares, mut refused) = (0, 0);
+        loop {
+            let drawn = self.draw() + 1;
+            self.now_ms -= mean_ms * (drawn as f64 / (1u64 << 48) as f64).ln();
+            if self.now_ms >= end_ms {
+                break;
+            }
+            if drawn % 100 < REFUSED_PERCENT {
+                refused += 1;
+                continue;
+            }
+            let gap_ms = (self.now_ms - self.last_share_ms) as u64;
+            if gap_ms >= SILENCE_MIN_MS && gap_ms >= self.patience_ms() {
+                self.silences += 1;
+            }
+            self.last_share_ms = self.now_ms;
+            shares += 1;
+        }
+        self.now_ms = end_ms;
+        let work = shares as f64 * DIFFICULTY * self.factor;
+        self.history.push(Tally::new(shares, work as u128, refused));
+    }
+
+    fn patience_ms(&self) -> u64 {
+        let (spans, difficulty) = (self.history.spans(), DIFFICULTY * self.factor);
+        self.history
+            .newest(spans)
+            .patience_ms(spans as u64 * SPAN_MS, difficulty as u64)
+    }
+
+    fn false_alarms(&mut self) -> u64 {
+        let mut alarms = 0;
+        for _ in 0..DAYS * USUAL_SPANS {
+            self.work_a_span();
+            alarms += u64::from(is_bad(self.history.low_work(50, USUAL_SPANS)));
+            alarms += u64::from(is_bad(self.history.refusals(5, USUAL_SPANS)));
+        }
+        alarms + self.silences
+    }
+
+    /// From now to the first look, one a minute, that finds it silent.
+    fn minutes_until_missed(&self) -> u64 {
+        let silent_ms = (self.now_ms - self.last_share_ms) as u64;
+        self.patience_ms()
+            .saturating_sub(silent_ms)
+            .div_ceil(MINUTE_MS)
+    }
+
+    fn minutes_until_found_at_a_quarter(mut self) -> Option<u64> {
+        self.interval_ms *= 4.0;
+        let spans = (1..=USUAL_SPANS as u64).find(|_| {
+            self.work_a_span();
+            is_bad(self.history.low_work(50, USUAL_SPANS))
+        });
+        spans.map(|spans| spans * SPAN_MS / MINUTE_MS)
+    }
+}
+
+fn is_bad(verdict: Verdict) -> bool {
+    matches!(verdict, Verdict::Bad { .. })
+}
+
+#[test]
+fn a_month_of_healthy_workers_raises_at_most_one_alarm_and_every_stop_is_told() {
+    let each = setting("RAFTPOOL_TEST_WORKERS", 120).div_ceil(SPEEDS.len() as u64);
+    let (mut random, mut false_alarms) = (setting("RAFTPOOL_TEST_SEED", 1), 0);
+    for (interval_s, minutes_max) in SPEEDS {
+        let (mut stops, mut slow) = (Vec::new(), Vec::new());
+        for _ in 0..each {
+            let interval_ms = interval_s as f64 * 1_000.0;
+            let mut rig = Rig {
+                random,
+                interval_ms,
+                factor: 1.0,
+                ..Rig::default()
+            };
+            false_alarms += rig.false_alarms();
+            random = rig.random;
+            stops.push(rig.minutes_until_missed());
+            slow.extend(rig.minutes_until_found_at_a_quarter());
+        }
+        stops.sort_unstable();
+        slow.sort_unstable();
+        let (median, longest) = (stops[stops.len() / 2], stops[stops.len() - 1]);
+        println!(
+            "a share every {interval_s} s: a stop is told after {median} min (at most {longest}); \
+             a quarter of the speed for {} of {each}, after {:?} min",
+            slow.len(),
+            slow.get(slow.len() / 2),
+        );
+        assert!(median <= minutes_max && longest <= 2 * minutes_max);
+        assert!(interval_s > 60 || slow.len() as u64 == each);
+    }
+    println!("false alarms in {DAYS} days: {false_alarms}");
+    assert!(false_alarms <= 1);
+}
+
+#[test]
+fn one_rare_and_heavy_share_does_not_make_a_group_look_slow() {
+    let (small, heavy) = (Tally::new(600, 600_000, 0), Tally::new(1, 30_000_000, 0));
+    let mut history = History::default();
+    for span in 0..3 * USUAL_SPANS {
+        history.push(if span % 12 == 0 { small + heavy } else { small });
+        assert!(!is_bad(history.low_work(50, USUAL_SPANS)), "{span}");
+    }
+}

@@ -1,0 +1,136 @@
+//! What people read, and what a stranger's name for a worker cannot do to it.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ConfirmPayout, HoldAddress, Payee, ReservePayout, SignPayout};
+use raftpool_ledger::testing;
+use raftpool_ledger::text::is_plain;
+use raftpool_notify::{Message, Way};
+
+use crate::internet::{config, contact};
+use crate::pool::{Pool, address, share};
+use crate::relay::Relay;
+use crate::services::text;
+
+const HOSTILE: &str = "=1+1\r\nBcc: x\r\n.\r\n\0\u{1b}\u{202e}<b>*ä*[a](evil.example)@everyone\"&to=1 =?utf-8?q?=0A?=";
+const SHOWN: &str = "=1+1  Bcc: x  .    <b>*ä*[a](evil[.]example)@everyone\"&to=1 =?utf-8?q?=0A?=";
+
+#[tokio::test]
+async fn a_workers_name_stays_text_in_every_way() {
+    let mut relay = Relay::start("starttls").await;
+    let pool = Pool::new(relay.config()).await;
+    for (user, way) in (1..).zip(Way::ALL) {
+        pool.account(user, &contact(way));
+        pool.raise(user, HOSTILE);
+        pool.send().await;
+        let got = match way {
+            Way::Mail => relay.one().await,
+            _ => pool.internet.one().fields(),
+        };
+        let title = format!("Pool: No shares from {SHOWN}");
+        let line = format!("Worker {SHOWN} (...miner{user}) is silent since 30 Mar 12:00 UTC.");
+        let linked = format!("{line}\n\nhttps://pool.test/account/groups");
+        match way {
+            Way::Mail => {
+                assert_eq!(got["headers"]["subject"], title.replace("=?", "= ?"));
+                assert_eq!([&got["to"], &got["text"]], ["miner@example.org", &linked]);
+                assert!(got["headers"]["bcc"].is_null() && got["is_ascii"] == true);
+            }
+            Way::Sms => {
+                let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "?");
+                assert!(text(&got["text"]).starts_with(&narrow), "{got}");
+                assert_eq!(got["to"], "447700900123");
+            }
+            Way::Webhook => {
+                assert_eq!(got["data"]["text"], line);
+                assert_eq!(got["data"]["facts"][0]["worker"], SHOWN.replace("[.]", "."));
+            }
+            Way::Telegram => assert_eq!(got["text"], format!("{title}\n{linked}")),
+            Way::Discord => {
+                let content = text(&got["content"]);
+                assert!(content.contains(r"\<b\>\*ä\*\[a\](evil\[.\]example)\@everyone"));
+                assert_eq!(content.replace('\\', ""), format!("{title}\n{linked}"));
+                assert_eq!(got["allowed_mentions"].to_string(), r#"{"parse":[]}"#);
+            }
+            Way::Ntfy => assert_eq!(
+                [text(&got["title"]), text(&got["message"])],
+                [&title, &line]
+            ),
+        }
+    }
+    // What is sent at once has not been through the books.
+    let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
+    pool.service()
+        .ways
+        .send(&contact(Way::Mail), &message)
+        .await
+        .unwrap();
+    let mail = relay.one().await;
+    assert!(is_plain(text(&mail["headers"]["subject"])));
+    assert_eq!(
+        text(&mail["text"])
+            .split('\n')
+            .filter(|line| is_plain(line))
+            .count(),
+        4
+    );
+}
+
+async fn pay(pool: &Pool, number: u8) {
+    let (payout_id, tx_hash) = (number.into(), vec![number; 32]);
+    let payees = vec![Payee {
+        address: address(1),
+        debit_atomic: 2_020,
+        transfer_atomic: 2_000,
+    }];
+    pool.apply(Body::ReservePayout(ReservePayout {
+        payout_id,
+        nonce: payout_id,
+        payees,
+        term: 1,
+        ..ReservePayout::default()
+    }));
+    pool.apply(Body::SignPayout(SignPayout {
+        payout_id,
+        tx_hash: tx_hash.clone(),
+        tx: vec![number],
+        fee_atomic: 7,
+        reference_topoheight: 9,
+        term: 1,
+    }));
+    pool.apply(Body::ConfirmPayout(ConfirmPayout {
+        payout_id,
+        tx_hash,
+        block_hash: vec![9; 32],
+        topoheight: 40,
+    }));
+    pool.service().sweep().await.unwrap();
+}
+
+#[tokio::test]
+async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact(Way::Webhook));
+    pool.apply(testing::record_block([1; 32], 9, share(1, "rig")));
+    pool.apply(testing::settle_block([1; 32], 100_000, 9));
+    let mut told = Vec::new();
+    for number in 1..=3 {
+        pay(&pool, number).await;
+        told.extend(pool.told().await);
+        pool.pass(20);
+    }
+    told.extend(pool.told().await);
+    pool.apply(Body::HoldAddress(HoldAddress {
+        miner: address(1),
+        is_held: true,
+        reason: "test".into(),
+    }));
+    pool.service().sweep().await.unwrap();
+    told.extend(pool.told().await);
+    let expected = [
+        "2000 units paid | Paid 2000 units to ...miner1 on 30 Mar 12:00 UTC.",
+        "4000 units paid | Paid 2000 units to ...miner1 on 30 Mar 12:20 UTC.\n\
+         Paid 2000 units to ...miner1 on 30 Mar 12:40 UTC.",
+        "Payouts are held | Payouts to ...miner1 are held since 30 Mar 13:00 UTC; the balance stays.",
+    ];
+    assert_eq!(told, expected);
+}

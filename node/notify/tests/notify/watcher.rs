@@ -1,0 +1,215 @@
+//! Shares go into the real ledger minute by minute, and webhooks get what the watcher makes of them.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::manage_user::Action;
+use raftpool_ledger::command::{NoticeKind, RejectCount, RejectReason, Role, WorkerReport};
+use raftpool_ledger::testing;
+use raftpool_notify::{Alarm, AlarmWatch, Watcher, Way};
+
+use crate::internet::{config, contact};
+use crate::pool::{Pool, address, session, share};
+
+/// An account, its worker, and shares a minute.
+type Rig<'a> = (u64, &'a str, usize);
+
+const NOTHING: [&str; 0] = [];
+
+struct Farm {
+    pool: Pool,
+    watcher: Watcher,
+    /// Reported with each minute's shares.
+    refusals: Vec<WorkerReport>,
+}
+
+impl Farm {
+    async fn of(accounts: u64) -> Self {
+        let pool = Pool::new(config()).await;
+        (1..=accounts).for_each(|user| pool.account(user, &contact(Way::Webhook)));
+        Self {
+            watcher: Watcher::new(pool.service().into()),
+            pool,
+            refusals: Vec::new(),
+        }
+    }
+
+    fn change_leader(&mut self) {
+        self.pool.elect(1);
+        self.watcher = Watcher::new(self.pool.service().into());
+    }
+
+    /// What is told meanwhile, each behind the minute it came in.
+    async fn run(&mut self, minutes: u64, rigs: &[Rig<'_>]) -> Vec<String> {
+        let mut told = Vec::new();
+        for minute in 1..=minutes {
+            let shares = rigs
+                .iter()
+                .flat_map(|&(user, name, rate)| vec![share(user, name); rate]);
+            if let Body::CreditShares(mut batch) = self.pool.batch(shares.collect())
+                && !rigs.is_empty()
+            {
+                batch.workers = self.refusals.clone();
+                self.pool.apply(Body::CreditShares(batch));
+            }
+            self.pool.pass(1);
+            self.watcher.look().await.unwrap();
+            told.extend(
+                self.pool
+                    .told()
+                    .await
+                    .iter()
+                    .map(|text| format!("{minute}: {text}")),
+            );
+        }
+        told
+    }
+}
+
+fn make_operator(pool: &Pool) {
+    pool.apply(testing::manage_user(
+        1,
+        Action::SetRole(Role::Viewer.into()),
+    ));
+}
+
+#[tokio::test]
+async fn a_strong_worker_is_missed_within_minutes_a_weak_one_later_and_each_once() {
+    let mut farm = Farm::of(1).await;
+    farm.pool.switch_on(1, NoticeKind::WorkerBack);
+    farm.pool.switch_on(1, NoticeKind::LowWork);
+    assert_eq!(
+        farm.run(120, &[(1, "strong", 12), (1, "weak", 1)]).await,
+        NOTHING
+    );
+    farm.pool.assert_metric("watched_workers 3");
+    let silent = [
+        "4: No shares from strong | Worker strong (...miner1) is silent since 30 Mar 13:59 UTC.",
+        "27: No shares from weak | Worker weak (...miner1) is silent since 30 Mar 13:59 UTC.",
+    ];
+    assert_eq!(farm.run(30, &[]).await, silent);
+    farm.change_leader();
+    let before = farm.pool.cluster.proposal_count();
+    assert_eq!(farm.run(45, &[]).await, NOTHING);
+    assert_eq!(farm.pool.cluster.proposal_count(), before);
+    let back =
+        "1: Shares again from strong | Worker strong (...miner1) is back since 30 Mar 15:16 UTC.";
+    assert_eq!(farm.run(60, &[(1, "strong", 12)]).await, [back]);
+    assert_eq!(farm.run(10, &[]).await.len(), 1);
+}
+
+#[tokio::test]
+async fn a_new_leader_gives_miners_time_and_a_farm_that_stops_is_one_notice() {
+    let mut farm = Farm::of(1).await;
+    let names: Vec<_> = (0..600).map(|number| format!("rig{number:03}")).collect();
+    let rigs: Vec<_> = names.iter().map(|name| (1, name.as_str(), 6)).collect();
+    farm.run(10, &rigs).await;
+    farm.pool.pass(30);
+    farm.change_leader();
+    let [told] = farm.run(13, &[]).await.try_into().unwrap();
+    assert!(
+        told.starts_with("11: No shares from rig000 and 599 more |"),
+        "{told}"
+    );
+    assert!(told.ends_with("\nAnd 590 more."), "{told}");
+}
+
+#[tokio::test]
+async fn low_work_is_told_of_a_worker_and_of_a_group_too_weak_to_be_judged_one_by_one() {
+    let mut farm = Farm::of(2).await;
+    (1..=2).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
+    farm.pool
+        .apply(testing::make_group(&session(2), 7, "Cellar", &["c"]));
+    let rigs = |strong, weak| {
+        let cellar = ["c1", "c2", "c3", "c4"].map(|name| (2, name, weak));
+        [&[(1, "rig", strong)][..], &cellar].concat()
+    };
+    assert_eq!(farm.run(180, &rigs(12, 3)).await, NOTHING);
+    let worker = "30: Low hashrate of rig | \
+        Worker rig (...miner1) did 666 H/s since 30 Mar 15:00 UTC, usually 2.0 kH/s.";
+    assert_eq!(farm.run(60, &rigs(4, 3)).await, [worker]);
+    let group = "30: Low hashrate of Cellar | \
+        Group Cellar did 666 H/s since 30 Mar 16:00 UTC, usually 2.0 kH/s.";
+    assert_eq!(farm.run(40, &rigs(12, 1)).await, [group]);
+    assert_eq!(farm.run(40, &rigs(8, 3)).await, NOTHING);
+    assert_eq!(farm.run(40, &rigs(2, 3)).await.len(), 1);
+}
+
+#[tokio::test]
+async fn refusals_are_told_unless_they_are_the_pools_own() {
+    let mut farm = Farm::of(1).await;
+    farm.pool.switch_on(1, NoticeKind::Refusals);
+    let told = "10: Refused shares of rig | \
+        Worker rig (...miner1) had 40 of 160 shares refused since 30 Mar 13:00 UTC.";
+    for (reason, expected) in [
+        (RejectReason::NoQuorum, &[][..]),
+        (RejectReason::Stale, &[told]),
+    ] {
+        let rejects = vec![RejectCount {
+            reason: reason.into(),
+            count: 4,
+        }];
+        farm.refusals = vec![WorkerReport {
+            miner: address(1),
+            worker: "rig".into(),
+            difficulty: 0,
+            rejects,
+        }];
+        assert_eq!(farm.run(60, &[(1, "rig", 12)]).await, expected);
+    }
+}
+
+#[tokio::test]
+async fn a_pool_that_was_down_for_ten_minutes_sends_one_notice() {
+    let rigs: Vec<_> = (1..=8).map(|user| (user, "rig", 12)).collect();
+    for (minutes_before, has_leader) in
+        [(70, true), (73, true), (75, true), (77, true), (75, false)]
+    {
+        let mut farm = Farm::of(8).await;
+        make_operator(&farm.pool);
+        (1..=8).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
+        let mut told = farm.run(minutes_before, &rigs).await;
+        if has_leader {
+            told.extend(farm.run(10, &[]).await);
+        } else {
+            farm.pool.pass(10);
+            farm.change_leader();
+        }
+        // One does not come back, and hears of it.
+        told.extend(farm.run(45, &rigs[..7]).await);
+        farm.change_leader();
+        told.extend(farm.run(2, &rigs[..7]).await);
+        let [pool, worker] = told.try_into().unwrap();
+        assert!(pool.contains("Alarm: the pool lost hashrate"), "{pool}");
+        assert!(
+            worker.contains("Worker rig (...miner8) is silent"),
+            "{worker}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn operators_hear_once_of_an_alarm_that_lasts_and_of_its_end() {
+    let pool = Farm::of(2).await.pool;
+    make_operator(&pool);
+    let alarm = Alarm {
+        key: "DaemonDown/2".into(),
+        text: "no\nanswer".into(),
+    };
+    let mut told = Vec::new();
+    // For each leader: whether it stands at each look, or is not known.
+    for looks in ["+--+++", "-++??-+", "---"] {
+        pool.elect(1);
+        let mut watch = AlarmWatch::new(pool.service().into());
+        for look in looks.chars() {
+            let alarms = vec![alarm.clone(); usize::from(look == '+')];
+            *pool.program.alarms.lock() = (look != '?').then_some(alarms);
+            watch.look().await.unwrap();
+            told.extend(pool.told().await);
+            pool.pass(1);
+        }
+    }
+    let expected = [
+        "Alarm: DaemonDown/2 | Since 30 Mar 12:03 UTC: no answer",
+        "Alarm over: DaemonDown/2 | Over on 30 Mar 12:14 UTC: no answer",
+    ];
+    assert_eq!(told, expected);
+}
