@@ -68,6 +68,11 @@ async function begin(page, world) {
   await button(page, "Follow").click();
   await page.getByRole("cell", { name: "Followed" }).waitFor();
   await look(page, "account_addresses");
+  // On a slow machine the proof of registering grows old meanwhile.
+  await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
+    await asked.fill(PASSWORD);
+    await asked.press("Enter");
+  });
   await groupSteps({ page, world, address: ALICE, look });
 }
 
@@ -144,7 +149,7 @@ async function passkey(page, world) {
   await page.route("**/account/passkeys/*", (route) => route.fulfill(refusal), { times: 1 });
   await button(page, "Remove Laptop").click();
   await button(dialog(page), "Remove").click();
-  await field(page, "Password").fill(PASSWORD);
+  await field(dialog(page), "Password").fill(PASSWORD);
   await button(page, "Confirm").click();
   await field(page, "Code").waitFor();
   await look(page, "account_step_up");
@@ -188,7 +193,7 @@ async function own(page, world) {
   await sendPassword(page, "owning", NEW_PASSWORD);
   await sendCode(page, codes[0]);
   await page.getByRole("alert").waitFor();
-  await sendCode(page, ` ${codes[1].toLowerCase()} `);
+  await sendCode(page, ` ${codes[1].toUpperCase()} `);
   await link(page, "Security").click();
   await page.getByText("8 codes left").waitFor();
 }

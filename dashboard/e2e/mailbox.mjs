@@ -30,12 +30,12 @@ export async function startMailbox() {
       RAFTPOOL__NOTICES__MAIL: `{host="localhost",port=${port},encryption="tls",from="pool@example.org"}`,
       RAFTPOOL__NOTICES__TRUST: cert,
     },
-    /** Waits for a mail to `to` whose text has `pattern`, and gives what fits it. */
-    find: (to, pattern) =>
+    /** Waits for a mail to `to` whose text or head has `pattern`, and gives what fits it. */
+    find: (to, pattern, part = "text") =>
       until(`a mail to ${to} with ${pattern}`, () =>
         mails
           .filter(({ head }) => head.includes(to))
-          .map(({ text }) => pattern.exec(text)?.[0])
+          .map((mail) => pattern.exec(mail[part])?.[0])
           .findLast(Boolean),
       ),
     stop: () => {

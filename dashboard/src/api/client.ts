@@ -115,6 +115,8 @@ export function problemOf(status: number, body: unknown): ApiError {
     const value = (body as Record<string, unknown> | undefined)?.[name];
     return typeof value === "string" ? value : undefined;
   };
-  const words = [field("title"), field("detail")].filter(Boolean).join(": ");
+  // Whoever fills in a form knows of no body; the detail names the field.
+  const title = field("code") === "bad_body" ? undefined : field("title");
+  const words = [title, field("detail")].filter(Boolean).join(": ");
   return new ApiError(status, field("code") ?? "unknown", words || `The node answered ${status}.`);
 }

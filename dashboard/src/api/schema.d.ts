@@ -4,6 +4,754 @@
  */
 
 export interface paths {
+  "/api/v1/account": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The account of the session, token or link. */
+    get: operations["account"];
+    put?: never;
+    /**
+     * Registers an account, and logs in.
+     * @description It needs neither a mailbox nor a wallet.
+     */
+    post: operations["register_account"];
+    /**
+     * Deletes the account with its groups and contacts.
+     * @description Its addresses go on to earn and to be paid.
+     */
+    delete: operations["delete_account"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The addresses of the account, with their figures. */
+    get: operations["account_addresses"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses/{address}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Follows an address with accepted work. */
+    put: operations["follow_address"];
+    post?: never;
+    /** Stops following an address, and owning it. */
+    delete: operations["unfollow_address"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses/{address}/ownership": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /**
+     * Makes the account the owner of an address, in place of any other.
+     * @description Its cookie then does what an owner's session does, and the wallet can reset its password.
+     */
+    put: operations["own_address"];
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/challenge": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * A text for a wallet to sign for an account.
+     * @description It is good once, on any node, for ten minutes, and does not tell whether there is such an account.
+     */
+    post: operations["account_challenge"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/contacts": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Where the account's notices go, and the ways that the pool offers. */
+    get: operations["contacts"];
+    put?: never;
+    /**
+     * Adds a contact and sends it a code; until that is given back it gets nothing else.
+     * @description Needs a log-in or step-up of the last five minutes.
+     */
+    post: operations["add_contact"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/contacts/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Removes a contact. Needs a log-in or step-up of the last five minutes. */
+    delete: operations["remove_contact"];
+    options?: never;
+    head?: never;
+    /** Switches a confirmed contact on or off, or keeps kinds of notices from it. */
+    patch: operations["change_contact"];
+    trace?: never;
+  };
+  "/api/v1/account/contacts/{id}/code": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** Sends a new code to a contact that is not confirmed; the one before is no good any more. */
+    post: operations["send_contact_code"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/contacts/{id}/confirmation": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Confirms a contact with the code that was sent to it. */
+    put: operations["confirm_contact"];
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/contacts/{id}/test": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** Sends a test to a contact that is on, at once. */
+    post: operations["test_contact"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/export": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** What the pool keeps of the account, as a file. */
+    get: operations["export_account"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/groups": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The account's groups, and how each is doing. */
+    get: operations["groups"];
+    put?: never;
+    /** Makes a group. */
+    post: operations["make_group"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/groups/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Deletes a group; its workers go on, and keep their history and private names. */
+    delete: operations["delete_group"];
+    options?: never;
+    head?: never;
+    /** Renames a group, or gives it other prefixes. */
+    patch: operations["change_group"];
+    trace?: never;
+  };
+  "/api/v1/account/groups/{id}/earnings": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** What a group has earned today and on the seven days before. */
+    get: operations["group_earnings"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/groups/{id}/series": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** A group's work over time. */
+    get: operations["group_series"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/links": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Makes a read-only link, which is told in this answer and never again.
+     * @description Its page is `/account/shared#` and the secret.
+     */
+    post: operations["make_account_link"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/links/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Ends a read-only link. */
+    delete: operations["revoke_account_link"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/notices": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The account's notices of the last week, the newest first. */
+    get: operations["notices"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/notices/hours": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Sets the time zone of notices, and the quiet hours. */
+    put: operations["set_notice_hours"];
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/notices/rules": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    /** Switches kinds of notices for the account, an address, a group or a worker. */
+    patch: operations["change_notice_rules"];
+    trace?: never;
+  };
+  "/api/v1/account/notices/settings": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** What the account wants to be told, and when. */
+    get: operations["notice_settings"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/passkey-challenge": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** A challenge for a passkey: to log in, to step up, or to reset the password. */
+    post: operations["passkey_challenge"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/passkey-options": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** What a browser needs to make a passkey. */
+    post: operations["passkey_options"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/passkeys": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Adds a passkey.
+     * @description It logs in by itself, and the password alone no longer does.
+     */
+    post: operations["add_passkey"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/passkeys/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Takes a passkey away. */
+    delete: operations["remove_passkey"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/password": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Changes the password, and ends all other sessions. */
+    put: operations["change_password"];
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/recovery-codes": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** Makes recovery codes in place of those before. */
+    post: operations["renew_recovery_codes"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/reset": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Replaces a forgotten password, and ends all sessions and API tokens.
+     * @description After `second_factor_required` or a wrong code, the same link or signed text is still good.
+     */
+    post: operations["reset_password"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/reset-mail": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Sends a link that resets the password to the confirmed mailboxes of an account.
+     * @description The answer comes before the name is looked up, and is the same for every name.
+     */
+    post: operations["ask_reset_mail"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/security": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Factors, sessions, API tokens and links of the account. */
+    get: operations["account_security"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/service": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Whether accounts can be used here, and whether the request is logged in. */
+    get: operations["account_service"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/session": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Logs in.
+     * @description The session is in a cookie, and good on every node.
+     */
+    post: operations["log_in"];
+    /** Logs out. */
+    delete: operations["log_out"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/sessions": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Ends all sessions of the account but this one. */
+    delete: operations["end_other_sessions"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/sessions/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Ends one session of the account. */
+    delete: operations["end_session"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/step-up": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Shows again who holds the session.
+     * @description For five minutes after it, as after a log-in, nothing is refused with `step_up_required`.
+     */
+    post: operations["step_up"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/tokens": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /** Makes an API token, which is told in this answer and never again. */
+    post: operations["make_account_token"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/tokens/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post?: never;
+    /** Ends an API token. */
+    delete: operations["revoke_account_token"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/totp": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Sets an authenticator app up, in place of the one before, and ends all other sessions. */
+    put: operations["set_totp"];
+    /**
+     * A secret for an authenticator app.
+     * @description Nothing changes until it is sent back with a code.
+     */
+    post: operations["offer_totp"];
+    /** Takes the authenticator app away. */
+    delete: operations["remove_totp"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/unsubscribe/{token}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Leads to the page that asks whether to stop the notices, and changes nothing. */
+    get: operations["unsubscribe_page"];
+    put?: never;
+    /** Switches the contact of a link off, without a log-in (RFC 8058). A body is not looked at. */
+    post: operations["unsubscribe"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/workers": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * The workers of the account's addresses, by address and name.
+     * @description A page may be short or empty and still have a next one.
+     */
+    get: operations["account_workers"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    /** Puts workers into a group, names them, clears them away or brings them back. */
+    patch: operations["change_workers"];
+    trace?: never;
+  };
+  "/api/v1/account/workers/cleared": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /** Clears all workers away that have been silent since a time; each is back with its next share. */
+    put: operations["clear_workers"];
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/blocks": {
     parameters: {
       query?: never;
@@ -751,6 +1499,183 @@ export type webhooks = Record<string, never>;
 export interface components {
   schemas: {
     /**
+     * @description With what a request speaks for an account.
+     * @enum {string}
+     */
+    Access: "session" | "token" | "read_only_token" | "link";
+    /** @description An address that an account follows. */
+    AccountAddress: {
+      /** @description The address. */
+      address: string;
+      /** @description Whether its wallet has signed for the account. */
+      is_owned: boolean;
+    };
+    /** @description What the pool keeps of an account, without secrets and without the text of contacts. */
+    AccountExport: {
+      /** @description Name and addresses. */
+      account: components["schemas"]["AccountOverview"];
+      /** @description Groups, and what was chosen for workers. */
+      groups: unknown;
+      /** @description Contacts, settings and history of notices. */
+      notices: unknown;
+      /** @description Factors, sessions, tokens and links. */
+      security: components["schemas"]["AccountSecurity"];
+    };
+    /** @description An API token or a read-only link, as far as it can be told after it was made. */
+    AccountKey: {
+      /**
+       * Format: uint64
+       * @description When it was made.
+       */
+      created_at_ms: number;
+      /**
+       * Format: uint64
+       * @description When it ends; null: never.
+       */
+      expires_at_ms: number | null;
+      /** @description What it is called by: 16 hex digits. */
+      id: string;
+      /** @description Whether it changes nothing. */
+      is_read_only: boolean;
+      /** @description What it is for. */
+      label: string;
+    };
+    /** @description A new API token or read-only link. */
+    AccountKeyMade: {
+      /** @description What it is called by: 16 hex digits. */
+      id: string;
+      /**
+       * Format: uint64
+       * @description Log index of its making.
+       */
+      index: number;
+      /** @description To be given as a bearer token; told this once. */
+      secret: string;
+    };
+    /** @description The body of a log-in: a passkey, or name and password, with a code where there is a second factor. */
+    AccountLogIn: {
+      /** @description The code of an authenticator app, or a recovery code. */
+      code?: string | null;
+      /** @description The account's name. */
+      name?: string | null;
+      /** @description What a passkey answered. */
+      passkey?: null | components["schemas"]["PasskeyAssertion"];
+      /** @description Its password. */
+      password?: string | null;
+    };
+    /** @description An address of an account, with its figures. */
+    AccountMiner: {
+      /** @description The address. */
+      address: string;
+      /** @description Whether its wallet has signed for the account. */
+      is_owned: boolean;
+      /** @description What is public of it; null when the books do not have it. */
+      miner: null | components["schemas"]["MinerDetail"];
+    };
+    /** @description The addresses of an account, with their figures. */
+    AccountMiners: {
+      /** @description All of them. */
+      items: components["schemas"]["AccountMiner"][];
+    };
+    /** @description An account. */
+    AccountOverview: {
+      /** @description With what it was asked for. */
+      access: components["schemas"]["Access"];
+      /** @description The addresses that it follows. */
+      addresses: components["schemas"]["AccountAddress"][];
+      /**
+       * Format: uint64
+       * @description When it was registered.
+       */
+      created_at_ms: number;
+      /** @description The name to log in with; for a link, the link's label instead. */
+      name: string;
+      /** @description Its role in the panel; null without one, and for tokens and links. */
+      role: string | null;
+    };
+    /** @description A passkey. */
+    AccountPasskey: {
+      /**
+       * Format: uint64
+       * @description When it was added.
+       */
+      created_at_ms: number;
+      /** @description What it is called by: 16 hex digits. */
+      id: string;
+      /** @description What its holder calls it. */
+      label: string;
+    };
+    /** @description All that lets somebody into an account. */
+    AccountSecurity: {
+      /** @description Whether an authenticator app is set up. */
+      has_totp: boolean;
+      /** @description Its read-only links. */
+      links: components["schemas"]["AccountKey"][];
+      /** @description Its passkeys. */
+      passkeys: components["schemas"]["AccountPasskey"][];
+      /** @description Recovery codes that are not used. */
+      recovery_codes_left: number;
+      /** @description Its open sessions. */
+      sessions: components["schemas"]["AccountSession"][];
+      /** @description Its API tokens. */
+      tokens: components["schemas"]["AccountKey"][];
+    };
+    /** @description Whether accounts can be used here, and how. */
+    AccountService: {
+      /** @description Whether a forgotten password can be replaced by mail. */
+      can_reset_by_mail: boolean;
+      /** @description Whether the request has an open session, token or link. */
+      is_logged_in: boolean;
+      /** @description Whether anybody may register. */
+      is_registration_open: boolean;
+      /** @description Fewest characters of a password. */
+      password_chars_min: number;
+      /** @description Whether they can. */
+      state: components["schemas"]["AccountServiceState"];
+    };
+    /**
+     * @description Whether accounts can be used, or why not.
+     * @enum {string}
+     */
+    AccountServiceState: "on" | "off" | "not_finalized" | "tls_required";
+    /** @description An open session. */
+    AccountSession: {
+      /** @description Browser and IP address of the log-in. */
+      client: string;
+      /**
+       * Format: uint64
+       * @description When it was opened.
+       */
+      created_at_ms: number;
+      /**
+       * Format: uint64
+       * @description When it ends at the latest.
+       */
+      expires_at_ms: number;
+      /** @description What it is called by: 16 hex digits. */
+      id: string;
+      /** @description Whether it is the one that asks. */
+      is_current: boolean;
+      /** @description Whether it is one of the panel. */
+      is_panel: boolean;
+    };
+    /** @description One worker of an account's addresses. */
+    AccountWorker: components["schemas"]["WorkerHealth"] & {
+      /** @description Whose it is. */
+      address: string;
+      /**
+       * Format: uint64
+       * @description Its group; null: none.
+       */
+      group: number | null;
+      /** @description Whether it is out of sight until its next share. */
+      is_cleared: boolean;
+      /** @description Whether it was put there by hand, so that prefixes do not move it. */
+      is_placed: boolean;
+      /** @description What this account alone calls it. */
+      private_name: string | null;
+    };
+    /**
      * @description Where each atomic unit is: the first four, which came from outside, are together as much as
      *     all accounts from `balances_atomic` to `donations_atomic`.
      */
@@ -812,6 +1737,81 @@ export interface components {
        * @description Their workers.
        */
       workers: number;
+    };
+    /** @description A new contact. */
+    AddContact: {
+      /** @description A mailbox, a number with its country's code, the number of a chat, or a URL. */
+      to: string;
+      /** @description The access token of a protected topic of ntfy. */
+      token?: string | null;
+      /** @description How it is reached. */
+      way: components["schemas"]["Way"];
+    };
+    /** @description The body of a request for a text to sign. */
+    AskChallenge: {
+      /** @description The wallet's address. */
+      address: string;
+      /** @description The account's name. */
+      name: string;
+      /** @description What for. */
+      purpose: components["schemas"]["SigningPurpose"];
+    };
+    /** @description The body of a request for a mail that resets the password. */
+    AskResetMail: {
+      /** @description The account's name. */
+      name: string;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_AccountExport: components["schemas"]["AccountExport"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_AccountMiners: components["schemas"]["AccountMiners"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_AccountOverview: components["schemas"]["AccountOverview"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_AccountSecurity: components["schemas"]["AccountSecurity"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
     At_Block: components["schemas"]["Block"] & {
@@ -876,7 +1876,67 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
+    At_Contacts: components["schemas"]["Contacts"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
     At_Effort: components["schemas"]["Effort"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_GroupEarnings: components["schemas"]["GroupEarnings"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_GroupSeries: (components["schemas"]["Series"] & {
+      /** @description False when there are more workers than one answer adds up: ask for each `address` then. */
+      is_complete: boolean;
+      /**
+       * Format: uint64
+       * @description What to give as `before_ms` for older spans, which a large group has no room for; else null.
+       */
+      next_before_ms: number | null;
+    }) & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_Groups: components["schemas"]["Groups"] & {
       /**
        * Format: uint64
        * @description Log index the value was read at.
@@ -955,6 +2015,19 @@ export interface components {
     };
     /** @description A value, with the moment of the ledger it belongs to. */
     At_NetworkFees: components["schemas"]["NetworkFees"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_NoticeSettings: components["schemas"]["NoticeSettings"] & {
       /**
        * Format: uint64
        * @description Log index the value was read at.
@@ -1056,6 +2129,27 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_Notice: {
+      /** @description The rows, newest first. */
+      items: components["schemas"]["Notice"][];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
     At_PageBack_PayoutSummary: {
       /** @description The rows, newest first. */
       items: components["schemas"]["PayoutSummary"][];
@@ -1124,6 +2218,38 @@ export interface components {
        * @description What to give as `before` to get the next page; null on the last one.
        */
       next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_Page_AccountWorker: {
+      /** @description The rows. */
+      items: (components["schemas"]["WorkerHealth"] & {
+        /** @description Whose it is. */
+        address: string;
+        /**
+         * Format: uint64
+         * @description Its group; null: none.
+         */
+        group: number | null;
+        /** @description Whether it is out of sight until its next share. */
+        is_cleared: boolean;
+        /** @description Whether it was put there by hand, so that prefixes do not move it. */
+        is_placed: boolean;
+        /** @description What this account alone calls it. */
+        private_name: string | null;
+      })[];
+      /** @description What to give as `after` to get the next page; null on the last one. */
+      next_after: string | null;
     } & {
       /**
        * Format: uint64
@@ -1441,6 +2567,25 @@ export interface components {
      * @enum {string}
      */
     BlockState: "maturing" | "settled" | "orphaned";
+    /** @description Changes of a confirmed contact; what is left out stays. */
+    ChangeContact: {
+      /** @description Whether it gets notices. */
+      is_on?: boolean | null;
+      /** @description All the kinds that shall not go here. */
+      muted_kinds?: components["schemas"]["NoticeKind"][] | null;
+    };
+    /** @description Changes of a group; what is left out stays. */
+    ChangeGroup: {
+      /** @description Its new name. */
+      name?: string | null;
+      /** @description All the prefixes it shall have. */
+      prefixes?: components["schemas"]["GroupPrefix"][] | null;
+    };
+    /** @description Changes of rules, all of them or none. */
+    ChangeNoticeRules: {
+      /** @description Each replaces the one of its kind for the same thing. */
+      rules: components["schemas"]["NoticeRule"][];
+    };
     /** @description The body of a change: what is absent stays as it is. */
     ChangeSettings: {
       /** @description Whether the address is left out of lists of miners and finders. */
@@ -1451,6 +2596,37 @@ export interface components {
       payout_threshold_atomic?: string | null;
       /** @description One of the offered schemes; null: as the port or the pool says. */
       scheme?: null | components["schemas"]["SchemeName"];
+    };
+    /** @description Changes of many workers, of all of them or none; what is left out stays. */
+    ChangeWorkers: {
+      /** @description True leaves their group to the prefixes again. */
+      by_prefix?: boolean | null;
+      /**
+       * Format: uint64
+       * @description Puts them into this group, whatever prefixes say; 0: into none.
+       */
+      group?: number | null;
+      /** @description Puts them out of sight until their next share, or brings them back. */
+      is_cleared?: boolean | null;
+      /** @description What this account calls them; empty takes it away. */
+      private_name?: string | null;
+      /** @description 1 to 1,000. */
+      workers: components["schemas"]["WorkerOfAddress"][];
+    };
+    /** @description Clears old machines away. */
+    ClearWorkers: {
+      /** @description Only those of this address. */
+      address?: string | null;
+      /**
+       * Format: uint64
+       * @description Workers without a share since this time are out of sight until their next; 0 brings all back.
+       */
+      silent_since_ms: number;
+    };
+    /** @description Proves that the account reads what is sent to a contact. */
+    ConfirmContact: {
+      /** @description The eight digits of the message; blanks and dashes do not matter. */
+      code: string;
     };
     /** @description The answer of `/api/v1/connect`. */
     Connect: {
@@ -1485,6 +2661,61 @@ export interface components {
       region: string | null;
       /** @description Whether it serves miners at this moment. */
       serving: boolean;
+    };
+    /** @description Where notices go. */
+    Contact: {
+      /**
+       * Format: uint64
+       * @description What paths call it by.
+       */
+      id: number;
+      /** @description Kinds that do not go here. */
+      muted_kinds: components["schemas"]["NoticeKind"][];
+      /** @description Whether it gets notices. */
+      state: components["schemas"]["ContactState"];
+      /**
+       * @description Mailbox, number or chat; of a URL, which is a secret, the host and the end. Null when this node
+       *     lacks the key that it is sealed with.
+       */
+      to: string | null;
+      /** @description How it is reached. */
+      way: components["schemas"]["Way"];
+    };
+    /** @description A contact that waits for its code. */
+    ContactAdded: {
+      /**
+       * Format: uint64
+       * @description What paths call it by.
+       */
+      id: number;
+      /**
+       * Format: uint64
+       * @description Log index from which on it is there.
+       */
+      index: number;
+      /** @description What a webhook's requests are signed with, shown this once; null for other ways. */
+      secret: string | null;
+      /** @description What became of the message with the code. */
+      sending: components["schemas"]["Sending"];
+    };
+    /**
+     * @description Whether a contact gets notices; `bounced` is off because the receiver refuses them or is gone.
+     * @enum {string}
+     */
+    ContactState: "unconfirmed" | "on" | "off" | "bounced";
+    /** @description The contacts of an account. */
+    Contacts: {
+      /**
+       * Format: uint64
+       * @description Most contacts of an account.
+       */
+      contacts_max: number;
+      /** @description The oldest first. */
+      items: components["schemas"]["Contact"][];
+      /** @description The pool's bot at Telegram, which answers `/start` with the number of the chat. */
+      telegram_bot: string | null;
+      /** @description The ways that the pool offers. */
+      ways: components["schemas"]["Way"][];
     };
     /** @description One daemon as the node sees it. */
     Daemon: {
@@ -1578,11 +2809,128 @@ export interface components {
       | "payout_abandoned"
       | "payout_reconciled"
       | "funds_moved";
+    /** @description The body of a step-up: what a log-in takes, without the name. */
+    Factors: {
+      /** @description The code of an authenticator app, or a recovery code. */
+      code?: string | null;
+      /** @description What a passkey answered. */
+      passkey?: null | components["schemas"]["PasskeyAssertion"];
+      /** @description The password. */
+      password?: string | null;
+    };
     /**
      * @description Who bears the network fee of payouts.
      * @enum {string}
      */
     FeePayer: "miners" | "pool";
+    /** @description One group. */
+    Group: {
+      /** @description How it is doing. */
+      figures: components["schemas"]["GroupFigures"];
+      /**
+       * Format: uint64
+       * @description What paths call it by.
+       */
+      id: number;
+      /** @description What the account calls it. */
+      name: string;
+      /** @description Which workers it takes by itself. */
+      prefixes: components["schemas"]["GroupPrefix"][];
+    };
+    /** @description One day of a group. */
+    GroupDay: {
+      /** @description Its part of the credits for settled blocks and paid shares. */
+      earned_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description When it begins.
+       */
+      start_ms: number;
+      /** @description The group's accepted work. */
+      work: components["schemas"]["Decimal"];
+    };
+    /**
+     * @description A group's part of what its addresses were credited. The books credit addresses: each day's credits
+     *     are divided by the work of that day, and rounded down.
+     */
+    GroupEarnings: {
+      /** @description False when there are more workers than one answer adds up: ask for each `address` then. */
+      is_complete: boolean;
+      /** @description Whether older days are left out, because they have more credits than one answer adds up. */
+      is_shortened: boolean;
+      /** @description Days of UTC, today first. */
+      items: components["schemas"]["GroupDay"][];
+    };
+    /** @description Sums over the workers that are in a group now. */
+    GroupFigures: {
+      /**
+       * Format: uint64
+       * @description Workers that were cleared away; what they did still counts.
+       */
+      cleared: number;
+      /**
+       * Format: uint64
+       * @description Estimated hashes per second over about the last ten minutes.
+       */
+      hashrate: number;
+      /**
+       * Format: uint64
+       * @description When the newest share was accepted.
+       */
+      last_share_at_ms: number | null;
+      /** @description Refused shares by reason, ever. */
+      rejects: {
+        [key: string]: number;
+      };
+      /**
+       * Format: uint64
+       * @description Accepted shares, ever.
+       */
+      shares: number;
+      /** @description Accepted work, ever. */
+      work: components["schemas"]["Decimal"];
+      /** @description Its workers, without those that were cleared away. */
+      workers: components["schemas"]["WorkerCounts"];
+    };
+    /** @description A group that was just made. */
+    GroupMade: {
+      /**
+       * Format: uint64
+       * @description What paths call it by.
+       */
+      id: number;
+      /**
+       * Format: uint64
+       * @description Log index from which on it is there.
+       */
+      index: number;
+    };
+    /** @description Takes workers into a group by their names, new ones included. The longest one that fits counts. */
+    GroupPrefix: {
+      /** @description Only workers of this address; null: of each. */
+      address?: string | null;
+      /** @description What the names begin with, in any case; empty or `*`: every worker. */
+      text: string;
+    };
+    /** @description The work over time of the workers that are in a group now. */
+    GroupSeries: components["schemas"]["Series"] & {
+      /** @description False when there are more workers than one answer adds up: ask for each `address` then. */
+      is_complete: boolean;
+      /**
+       * Format: uint64
+       * @description What to give as `before_ms` for older spans, which a large group has no room for; else null.
+       */
+      next_before_ms: number | null;
+    };
+    /** @description The groups of an account. */
+    Groups: {
+      /** @description False when there are more workers than one answer adds up: ask for each `address` then. */
+      is_complete: boolean;
+      /** @description The oldest first. */
+      items: components["schemas"]["Group"][];
+      /** @description The workers that are in none of them. */
+      ungrouped: components["schemas"]["GroupFigures"];
+    };
     /**
      * @description 32 bytes, written as lower-case hex.
      * @example 6a1fe2a9b4f0cd32d7a04c4eb25a3f8e1a9a5a3be2b9c3b1d0b9aa7e5c1fe700
@@ -1771,6 +3119,50 @@ export interface components {
       explorer_block_url: string | null;
       /** @description A transaction in an explorer; `{hash}` stands for its hash. */
       explorer_transaction_url: string | null;
+    };
+    /** @description A log-in or a registration; the session is in the answer's cookie. */
+    LoggedIn: {
+      /**
+       * Format: uint64
+       * @description When the session ends at the latest; null: there is none until an operator has approved.
+       */
+      expires_at_ms: number | null;
+      /**
+       * Format: uint64
+       * @description Log index of it.
+       */
+      index: number;
+      /** @description The account's name. */
+      name: string;
+    };
+    /** @description The body of a request for a read-only link. */
+    MakeAccountLink: {
+      /**
+       * Format: uint64
+       * @description When it ends; null: never.
+       */
+      expires_at_ms?: number | null;
+      /** @description One line of 64 bytes at most, which whoever has the link sees as well. */
+      label: string;
+    };
+    /** @description The body of a request for an API token. */
+    MakeAccountToken: {
+      /**
+       * Format: uint64
+       * @description When it ends; null: never.
+       */
+      expires_at_ms?: number | null;
+      /** @description Whether it changes nothing. */
+      is_read_only?: boolean;
+      /** @description What it is for: one line of 64 bytes at most. */
+      label: string;
+    };
+    /** @description A new group. */
+    MakeGroup: {
+      /** @description One line of 1 to 64 bytes that no other group of the account has. */
+      name: string;
+      /** @description 16 at most. */
+      prefixes?: components["schemas"]["GroupPrefix"][];
     };
     /** @description The body of a request for a token. */
     MakeOwnToken: {
@@ -2001,6 +3393,27 @@ export interface components {
        */
       unreadable_blocks: number;
     };
+    /** @description The body of a new passkey: what `navigator.credentials.create` gave, in base64url. */
+    NewPasskey: {
+      /** @description `response.attestationObject`. */
+      attestation_object: string;
+      /** @description `response.clientDataJSON`. */
+      client_data_json: string;
+      /** @description What its holder calls it: one line of 64 bytes at most. */
+      label: string;
+    };
+    /** @description The body of a new password. */
+    NewPassword: {
+      /** @description 15 to 256 characters. */
+      password: string;
+    };
+    /** @description The body that sets an authenticator app up. */
+    NewTotp: {
+      /** @description What the app shows now. */
+      code: string;
+      /** @description The secret that was offered. */
+      secret: string;
+    };
     /** @description The node that answers. These are its own facts and not part of the ledger. */
     Node: {
       /** @description The daemons it follows. */
@@ -2062,6 +3475,146 @@ export interface components {
        * @description The leader, when known.
        */
       leader_id: number | null;
+    };
+    /** @description One message to one contact. */
+    Notice: {
+      /** @description The sum over all of them; null when it is not about money. */
+      amount_atomic: null | components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description The contact, which may have been removed since.
+       */
+      contact: number;
+      /**
+       * Format: uint64
+       * @description When one that waits is sent.
+       */
+      due_at_ms: number | null;
+      /**
+       * Format: uint64
+       * @description The cursor of the list.
+       */
+      id: number;
+      /** @description What it is about. */
+      kind: components["schemas"]["NoticeKind"];
+      /**
+       * Format: uint64
+       * @description How many more there are.
+       */
+      more: number;
+      /**
+       * Format: uint64
+       * @description When it was raised.
+       */
+      raised_at_ms: number;
+      /** @description What became of it. */
+      state: components["schemas"]["NoticeState"];
+      /** @description The first ten things it tells of. */
+      subjects: components["schemas"]["NoticeSubject"][];
+      /**
+       * Format: int32
+       * @description How often sending was begun.
+       */
+      tries: number;
+      /** @description How that is reached. */
+      way: null | components["schemas"]["Way"];
+      /** @description Why, in the server's words where it has said some. */
+      words: string | null;
+    };
+    /** @description The account's clock. */
+    NoticeHours: {
+      /** @description When notices begin to wait, such as `22:00`; null: never. */
+      quiet_from?: string | null;
+      /** @description When they are sent again, such as `07:30`. */
+      quiet_until?: string | null;
+      /** @description An IANA name, such as `Europe/Berlin`. */
+      time_zone: string;
+    };
+    /**
+     * @description What a notice is about.
+     * @enum {string}
+     */
+    NoticeKind:
+      | "payout_sent"
+      | "payout_held"
+      | "payout_failed"
+      | "threshold_changed"
+      | "new_log_in"
+      | "security"
+      | "block_found"
+      | "worker_silent"
+      | "worker_back"
+      | "low_work"
+      | "refusals"
+      | "pool_outage"
+      | "alarm"
+      | "overflow";
+    /** @description Switches a kind for an address, a worker of an address, a group, or with none of them the account. */
+    NoticeRule: {
+      /** @description An address of the account. */
+      address?: string | null;
+      /**
+       * Format: uint64
+       * @description A group.
+       */
+      group?: number | null;
+      /** @description Whether it is sent; null takes the rule away. */
+      is_on?: boolean | null;
+      /** @description Which kind. */
+      kind: components["schemas"]["NoticeKind"];
+      /**
+       * Format: int32
+       * @description The limit of low work or of refusals, 1 to 100; null: the default.
+       */
+      percent?: number | null;
+      /** @description A worker of that address. */
+      worker?: string | null;
+    };
+    /**
+     * @description What a kind is about; what is about workers can be switched for groups too.
+     * @enum {string}
+     */
+    NoticeScope: "account" | "address" | "worker";
+    /** @description What an account wants to be told, and when. */
+    NoticeSettings: {
+      /** @description Zone and quiet hours. */
+      hours: components["schemas"]["NoticeHours"];
+      /** @description Every kind, as it is for the account as a whole. */
+      kinds: components["schemas"]["NoticeSwitch"][];
+      /** @description Exceptions. That of a worker goes before that of its group, and that before its address's. */
+      rules: components["schemas"]["NoticeRule"][];
+    };
+    /**
+     * @description What became of a notice; `unknown` may have gone out and is not sent again, `dropped` was not sent.
+     * @enum {string}
+     */
+    NoticeState: "waiting" | "sent" | "failed" | "unknown" | "dropped";
+    /** @description One thing that a notice tells of. */
+    NoticeSubject: {
+      /** @description Its address. */
+      address: string | null;
+      /** @description What the worker, group or alarm was called. */
+      name: string | null;
+      /** @description What else is said, such as the browser of a log-in. */
+      text: string | null;
+      /** @description Its worker. */
+      worker: string | null;
+    };
+    /** @description One kind for the account as a whole. */
+    NoticeSwitch: {
+      /** @description The smallest thing it can be switched for. */
+      finest: components["schemas"]["NoticeScope"];
+      /** @description Whether the first contact that is on gets it even when it is off. */
+      is_mandatory: boolean;
+      /** @description Whether it is sent. */
+      is_on: boolean;
+      /** @description Which. */
+      kind: components["schemas"]["NoticeKind"];
+      /**
+       * Format: int32
+       * @description Its limit; null for a kind without one.
+       */
+      percent: number | null;
     };
     /** @description One way of sharing rewards. */
     OfferedScheme: {
@@ -2176,6 +3729,56 @@ export interface components {
       items: components["schemas"]["ProofPart"][];
       /** @description What to give as `after` to get the next page; null on the last one. */
       next_after: string | null;
+    };
+    /** @description What `navigator.credentials.get` gave, in base64url. */
+    PasskeyAssertion: {
+      /** @description `response.authenticatorData`. */
+      authenticator_data: string;
+      /** @description `response.clientDataJSON`. */
+      client_data_json: string;
+      /** @description `rawId`. */
+      id: string;
+      /** @description `response.signature`. */
+      signature: string;
+      /** @description `response.userHandle`. */
+      user_handle: string;
+    };
+    /** @description What `navigator.credentials.get` needs, beside `userVerification: "required"`. */
+    PasskeyChallenge: {
+      /** @description In base64url; good once, on any node, for five minutes. */
+      challenge: string;
+      /** @description The host name that passkeys are bound to. */
+      rp_id: string;
+    };
+    /** @description What `navigator.credentials.create` needs, beside `residentKey` and `userVerification: "required"`. */
+    PasskeyOptions: {
+      /** @description COSE numbers, the preferred one first. */
+      algorithms: number[];
+      /** @description In base64url; good for this session, for five minutes. */
+      challenge: string;
+      /** @description Credential ids of the passkeys that the account has, in base64url. */
+      exclude: string[];
+      /** @description The host name that the passkey is bound to. */
+      rp_id: string;
+      /** @description The pool's name. */
+      rp_name: string;
+      /** @description `user.id`, in base64url. */
+      user_handle: string;
+      /** @description The account's name. */
+      user_name: string;
+    };
+    /** @description The body that replaces a forgotten password: `token` or `wallet`, and the second factor if there is one. */
+    PasswordReset: {
+      /** @description The code of an authenticator app, or a recovery code. */
+      code?: string | null;
+      /** @description What a passkey answered. */
+      passkey?: null | components["schemas"]["PasskeyAssertion"];
+      /** @description The new password. */
+      password: string;
+      /** @description What follows `#` in the mail's link. */
+      token?: string | null;
+      /** @description The signature of an address that the account owns. */
+      wallet?: null | components["schemas"]["WalletProof"];
     };
     /** @description Something happened to a payout. */
     PayoutChange: {
@@ -2419,7 +4022,17 @@ export interface components {
       | "not_accepted"
       | "not_confirmed"
       | "outcome_unknown"
-      | "node_stopped";
+      | "node_stopped"
+      | "accounts_off"
+      | "not_finalized"
+      | "key_missing"
+      | "tls_required"
+      | "cross_site"
+      | "login_required"
+      | "login_wrong"
+      | "second_factor_required"
+      | "step_up_required"
+      | "forbidden";
     /** @description One miner's weight and part. */
     ProofPart: {
       /** @description The part. */
@@ -2497,6 +4110,11 @@ export interface components {
       /** @description Release of the running program. */
       version: string | null;
     };
+    /**
+     * @description What miners are ordered by.
+     * @enum {string}
+     */
+    Ranking: "hashrate" | "window" | "paid";
     /** @description The mean over the newest blocks. */
     RecentEffort: {
       /**
@@ -2510,6 +4128,16 @@ export interface components {
       effort: string | null;
       /** @description Its inverse; null without any. */
       luck: string | null;
+    };
+    /** @description New recovery codes. */
+    RecoveryCodesMade: {
+      /**
+       * Format: uint64
+       * @description Log index of the change.
+       */
+      index: number;
+      /** @description Told this once; empty when those from before stay. */
+      recovery_codes: string[];
     };
     /**
      * @description The answer of `/api/v1/miners/{address}/refusals`: what the answering node has refused to
@@ -2550,6 +4178,17 @@ export interface components {
       rejects: {
         [key: string]: number;
       };
+    };
+    /** @description The body of a registration. */
+    RegisterAccount: {
+      /** @description An address with accepted work, to be followed at once. */
+      address?: string | null;
+      /** @description 3 to 32 letters, digits and any of `._-`; case does not count. */
+      name: string;
+      /** @description 15 to 256 characters. */
+      password: string;
+      /** @description For times in notices, such as `Europe/Berlin`; UTC when it is absent or not known. */
+      time_zone?: string | null;
     };
     /** @description What PPS and FPPS are paid from. */
     Reserve: {
@@ -2600,12 +4239,14 @@ export interface components {
        * @description Log index from which on the stream goes on.
        */
       index: number;
-      /**
-       * @description "too_old", "too_new" (this node has not come that far) or "too_slow" (the client has not read
-       *     for a minute).
-       */
-      reason: string;
+      /** @description Why. */
+      reason: components["schemas"]["ResetReason"];
     };
+    /**
+     * @description Why everything has to be asked for anew.
+     * @enum {string}
+     */
+    ResetReason: "too_old" | "too_new" | "too_slow";
     /** @description A miner's part of one block. */
     Reward: {
       /** @description What the miner gets of it. */
@@ -2651,6 +4292,18 @@ export interface components {
      * @enum {string}
      */
     SchemeName: "pplns" | "pps" | "fpps" | "solo";
+    /** @description What became of a message that was sent at once. */
+    Sending: {
+      /** @description In a word. */
+      result: components["schemas"]["SendingResult"];
+      /** @description Of a failure: what the server said, or why it was not reached. */
+      words: string | null;
+    };
+    /**
+     * @description Whether the server took a message; `unknown` when it has not answered yet, and may still take it.
+     * @enum {string}
+     */
+    SendingResult: "sent" | "failed" | "unknown";
     /** @description What was accepted and refused over time. */
     Series: {
       /** @description The oldest first; one in which nothing happened is left out, the last one may still run. */
@@ -2713,6 +4366,18 @@ export interface components {
       /** @description One line of 64 bytes at most; empty: none. */
       label: string;
     };
+    /** @description The body that proves an address to be the account's. */
+    SignedText: {
+      /** @description What the wallet answered: 128 hex digits. */
+      signature: string;
+      /** @description The text that was signed. */
+      text: string;
+    };
+    /**
+     * @description What a wallet signs for.
+     * @enum {string}
+     */
+    SigningPurpose: "own" | "reset";
     /** @description What was accepted and refused in a span of time. */
     Span: {
       /** @description Refused shares by reason. */
@@ -2790,7 +4455,7 @@ export interface components {
     /** @description The answer of `/api/v1/miners/top`. */
     TopMiners: {
       /** @description What they are ordered by. */
-      by: string;
+      by: components["schemas"]["Ranking"];
       /** @description The miners, the first one first. */
       items: components["schemas"]["TopMiner"][];
     };
@@ -2838,6 +4503,13 @@ export interface components {
       /** @description Accepted work. */
       work: components["schemas"]["Decimal"];
     };
+    /** @description A secret for an authenticator app, which counts once a code has shown that the app has it. */
+    TotpOffer: {
+      /** @description In base32, to be typed. */
+      secret: string;
+      /** @description For a QR code. */
+      uri: string;
+    };
     /** @description One address's part of a payout. */
     Transfer: {
       /** @description Who is paid. */
@@ -2859,6 +4531,22 @@ export interface components {
       /** @description Its hash. */
       tx_hash: components["schemas"]["Hash"];
     };
+    /** @description A wallet's word for a new password. */
+    WalletProof: {
+      /** @description An address that it owns. */
+      address: string;
+      /** @description The account's name. */
+      name: string;
+      /** @description What the wallet answered: 128 hex digits. */
+      signature: string;
+      /** @description The text that was signed. */
+      text: string;
+    };
+    /**
+     * @description How a contact is reached.
+     * @enum {string}
+     */
+    Way: "mail" | "sms" | "webhook" | "telegram" | "discord" | "ntfy";
     /** @description The PPLNS window, measured in the expected work of a block. */
     Window: {
       /** @description Work inside it. */
@@ -2928,6 +4616,13 @@ export interface components {
       /** @description The same in a sentence. */
       state_detail: string;
     };
+    /** @description Names a worker. */
+    WorkerOfAddress: {
+      /** @description An address of the account. */
+      address: string;
+      /** @description The name its miner gives. */
+      worker: string;
+    };
     /**
      * @description How a worker is: it works; it works at less than half of its usual speed; nothing has come of it for a quarter of an hour; or the pool takes none of its shares for the time being.
      * @enum {string}
@@ -2961,7 +4656,16 @@ export interface components {
         "application/problem+json": components["schemas"]["Problem"];
       };
     };
-    /** @description What the path names is not in the ledger, as of the index: `not_found`. */
+    /** @description An account may not do this, or not this way: `forbidden`, `step_up_required`, `cross_site` or `tls_required`. */
+    Forbidden: {
+      headers: {
+        [name: string]: unknown;
+      };
+      content: {
+        "application/problem+json": components["schemas"]["Problem"];
+      };
+    };
+    /** @description What the path names is not in the ledger, as of the index: `not_found`; or the pool has no accounts: `accounts_off`. */
     NotFound: {
       headers: {
         [name: string]: unknown;
@@ -2970,7 +4674,7 @@ export interface components {
         "application/problem+json": components["schemas"]["Problem"];
       };
     };
-    /** @description The ledger refuses the change, and says why: `refused`. */
+    /** @description The ledger refuses the change, and says why: `refused`; or accounts wait for the end of an upgrade: `not_finalized`. */
     Refused: {
       headers: {
         [name: string]: unknown;
@@ -2988,7 +4692,7 @@ export interface components {
         "application/problem+json": components["schemas"]["Problem"];
       };
     };
-    /** @description Only the owner of the address may do this: `session_required`, or `signature_wrong`. */
+    /** @description It is not shown who asks: for an address `session_required` or `signature_wrong`, for an account `login_required`, `login_wrong` or `second_factor_required`. */
     Unauthorized: {
       headers: {
         [name: string]: unknown;
@@ -2997,7 +4701,7 @@ export interface components {
         "application/problem+json": components["schemas"]["Problem"];
       };
     };
-    /** @description This node cannot answer now: `index_not_reached`, `busy`, `too_slow`, `ledger_unreadable` or `not_accepted`. Ask again after `Retry-After` seconds, or ask another node. */
+    /** @description This node cannot answer now: `index_not_reached`, `busy`, `too_slow`, `ledger_unreadable`, `not_accepted`, `not_confirmed` or `key_missing`. Ask again after `Retry-After` seconds, or ask another node. */
     Unavailable: {
       headers: {
         [name: string]: unknown;
@@ -3023,6 +4727,1645 @@ export interface components {
 }
 export type $defs = Record<string, never>;
 export interface operations {
+  account: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountOverview"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  register_account: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["RegisterAccount"];
+      };
+    };
+    responses: {
+      /** @description The account is made */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["LoggedIn"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  delete_account: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It is deleted */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  account_addresses: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountMiners"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  follow_address: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It is followed */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  unfollow_address: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It is not followed */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  own_address: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["SignedText"];
+      };
+    };
+    responses: {
+      /** @description It is owned */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  account_challenge: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["AskChallenge"];
+      };
+    };
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_OwnerChallenge"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  contacts: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_Contacts"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  add_contact: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["AddContact"];
+      };
+    };
+    responses: {
+      /** @description It waits for its code */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["ContactAdded"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  remove_contact: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The contact's id. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  change_contact: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The contact's id. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChangeContact"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  send_contact_code: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The contact's id. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description What became of it */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Sending"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  confirm_contact: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The contact's id. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ConfirmContact"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  test_contact: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The contact's id. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description What became of it */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Sending"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  export_account: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountExport"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  groups: {
+    parameters: {
+      query?: {
+        /** @description Only the workers of this address. */
+        address?: string;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_Groups"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  make_group: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["MakeGroup"];
+      };
+    };
+    responses: {
+      /** @description It is made */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["GroupMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  delete_group: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The group's id; where it is only read, 0 stands for the workers that are in none. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  change_group: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The group's id; where it is only read, 0 stands for the workers that are in none. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChangeGroup"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  group_earnings: {
+    parameters: {
+      query?: {
+        /** @description Only the workers of this address. */
+        address?: string;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The group's id; where it is only read, 0 stands for the workers that are in none. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_GroupEarnings"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  group_series: {
+    parameters: {
+      query?: {
+        /** @description Only the workers of this address. */
+        address?: string;
+        /** @description Length of the spans; `hour` if not given. */
+        step?: "ten_minutes" | "hour" | "day";
+        /** @description Nothing older, in milliseconds since the Unix epoch. */
+        since_ms?: number;
+        /** @description Only what is older, in milliseconds since the Unix epoch. */
+        before_ms?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The group's id; where it is only read, 0 stands for the workers that are in none. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_GroupSeries"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  make_account_link: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["MakeAccountLink"];
+      };
+    };
+    responses: {
+      /** @description The link is made */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["AccountKeyMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  revoke_account_link: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description Its id: 16 hex digits. */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It shows nothing any more */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  notices: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_Notice"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  set_notice_hours: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["NoticeHours"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  change_notice_rules: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChangeNoticeRules"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  notice_settings: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_NoticeSettings"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  passkey_challenge: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description A new challenge */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["PasskeyChallenge"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  passkey_options: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description With a new challenge */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["PasskeyOptions"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  add_passkey: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["NewPasskey"];
+      };
+    };
+    responses: {
+      /** @description It is added */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["RecoveryCodesMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  remove_passkey: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description Its id: 16 hex digits. */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It lets nobody in any more */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  change_password: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["NewPassword"];
+      };
+    };
+    responses: {
+      /** @description It is changed */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  renew_recovery_codes: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description The codes */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["RecoveryCodesMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  reset_password: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["PasswordReset"];
+      };
+    };
+    responses: {
+      /** @description The new password counts */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  ask_reset_mail: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["AskResetMail"];
+      };
+    };
+    responses: {
+      /** @description If there is such a mailbox, a mail is on its way */
+      202: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  account_security: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountSecurity"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  account_service: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Also when accounts are off */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["AccountService"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  log_in: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["AccountLogIn"];
+      };
+    };
+    responses: {
+      /** @description The session is open */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["LoggedIn"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  log_out: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description The session is over */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  end_other_sessions: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description They are over */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  end_session: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description Its id: 16 hex digits. */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It is over */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  step_up: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["Factors"];
+      };
+    };
+    responses: {
+      /** @description It is shown */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  make_account_token: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["MakeAccountToken"];
+      };
+    };
+    responses: {
+      /** @description The token is made */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["AccountKeyMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  revoke_account_token: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description Its id: 16 hex digits. */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description It lets nobody in any more */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  set_totp: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["NewTotp"];
+      };
+    };
+    responses: {
+      /** @description Log-ins need its codes */
+      201: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["RecoveryCodesMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  offer_totp: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description A new secret */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["TotpOffer"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  remove_totp: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Its codes count no more */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  unsubscribe_page: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description As the link in a mail has it. */
+        token: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description The page is at `Location` */
+      303: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  unsubscribe: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description As the link in a mail has it. */
+        token: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description The contact gets no notices */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  account_workers: {
+    parameters: {
+      query?: {
+        /** @description Only those of this group; 0: those of none. */
+        group?: number;
+        /** @description Only those of this address. */
+        address?: string;
+        /** @description Only those with this text in their name or private name, in any case. */
+        search?: string;
+        /** @description Only these; if not given, all that were not cleared away. */
+        only?: "active" | "offline" | "cleared";
+        /** @description Go on after this row: what `next_after` said. */
+        after?: string;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_Page_AccountWorker"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  change_workers: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChangeWorkers"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  clear_workers: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ClearWorkers"];
+      };
+    };
+    responses: {
+      /** @description Done */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
   blocks: {
     parameters: {
       query?: {
@@ -3441,6 +6784,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3681,6 +7025,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3709,6 +7054,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3737,6 +7083,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3772,7 +7119,9 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
     };
@@ -3804,6 +7153,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3874,6 +7224,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -3904,6 +7255,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];
@@ -4010,6 +7362,7 @@ export interface operations {
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
       404: components["responses"]["NotFound"];
       409: components["responses"]["Refused"];
       429: components["responses"]["TooManyRequests"];

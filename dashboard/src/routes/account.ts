@@ -32,63 +32,81 @@ const shared = createRoute({
   component: lazyRouteComponent(() => import("@/features/account/shared-frame")),
 });
 
+const addresses = createRoute({ getParentRoute: () => own, path: "/", component: addressesPage });
+
+const groups = createRoute({
+  getParentRoute: () => own,
+  path: "groups",
+  validateSearch: ofGroups,
+  component: groupsPage,
+});
+
+const notices = createRoute({
+  getParentRoute: () => own,
+  path: "notices",
+  component: lazyRouteComponent(() => import("@/features/account/notices/page")),
+});
+
+const security = createRoute({
+  getParentRoute: () => own,
+  path: "security",
+  component: lazyRouteComponent(() => import("@/features/account/security/page")),
+});
+
+const access = createRoute({
+  getParentRoute: () => own,
+  path: "access",
+  component: lazyRouteComponent(() => import("@/features/account/access/page")),
+});
+
+const data = createRoute({
+  getParentRoute: () => own,
+  path: "data",
+  component: lazyRouteComponent(() => import("@/features/account/data/page")),
+});
+
+const sharedAddresses = createRoute({
+  getParentRoute: () => shared,
+  path: "/",
+  component: addressesPage,
+});
+
+const sharedGroups = createRoute({
+  getParentRoute: () => shared,
+  path: "groups",
+  validateSearch: ofGroups,
+  component: groupsPage,
+});
+
+const register = createRoute({
+  getParentRoute: () => offered,
+  path: "register",
+  component: lazyRouteComponent(() => import("@/features/account/entry/register-page")),
+});
+
+const forgot = createRoute({
+  getParentRoute: () => offered,
+  path: "forgot",
+  component: lazyRouteComponent(() => import("@/features/account/entry/forgot-page")),
+});
+
+const reset = createRoute({
+  getParentRoute: () => offered,
+  path: "reset",
+  component: lazyRouteComponent(() => import("@/features/account/entry/reset-page")),
+});
+
+const unsubscribe = createRoute({
+  getParentRoute: () => offered,
+  path: "unsubscribe",
+  component: lazyRouteComponent(() => import("@/features/account/notices/unsubscribe-page")),
+});
+
 export const accountRoutes = offered.addChildren([
-  own.addChildren([
-    createRoute({ getParentRoute: () => own, path: "/", component: addressesPage }),
-    createRoute({
-      getParentRoute: () => own,
-      path: "groups",
-      validateSearch: ofGroups,
-      component: groupsPage,
-    }),
-    createRoute({
-      getParentRoute: () => own,
-      path: "notices",
-      component: lazyRouteComponent(() => import("@/features/account/notices/page")),
-    }),
-    createRoute({
-      getParentRoute: () => own,
-      path: "security",
-      component: lazyRouteComponent(() => import("@/features/account/security/page")),
-    }),
-    createRoute({
-      getParentRoute: () => own,
-      path: "access",
-      component: lazyRouteComponent(() => import("@/features/account/access/page")),
-    }),
-    createRoute({
-      getParentRoute: () => own,
-      path: "data",
-      component: lazyRouteComponent(() => import("@/features/account/data/page")),
-    }),
-  ]),
-  shared.addChildren([
-    createRoute({ getParentRoute: () => shared, path: "/", component: addressesPage }),
-    createRoute({
-      getParentRoute: () => shared,
-      path: "groups",
-      validateSearch: ofGroups,
-      component: groupsPage,
-    }),
-  ]),
-  createRoute({
-    getParentRoute: () => offered,
-    path: "register",
-    component: lazyRouteComponent(() => import("@/features/account/entry/register-page")),
-  }),
-  createRoute({
-    getParentRoute: () => offered,
-    path: "forgot",
-    component: lazyRouteComponent(() => import("@/features/account/entry/forgot-page")),
-  }),
-  createRoute({
-    getParentRoute: () => offered,
-    path: "reset",
-    component: lazyRouteComponent(() => import("@/features/account/entry/reset-page")),
-  }),
-  createRoute({
-    getParentRoute: () => offered,
-    path: "unsubscribe",
-    component: lazyRouteComponent(() => import("@/features/account/notices/unsubscribe-page")),
-  }),
+  own.addChildren([addresses, groups, notices, security, access, data]),
+  shared.addChildren([sharedAddresses, sharedGroups]),
+  register,
+  forgot,
+  reset,
+  unsubscribe,
 ]);

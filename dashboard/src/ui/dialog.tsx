@@ -19,6 +19,8 @@ export function Dialog({
   children: ReactNode;
 }) {
   const element = useRef<HTMLDialogElement>(null);
+  // A selection that is dragged beyond the edge must not close what is shown only once.
+  const pressed = useRef<EventTarget | null>(null);
   useEffect(() => {
     const dialog = element.current;
     if (open && dialog && !dialog.open) {
@@ -34,7 +36,12 @@ export function Dialog({
       ref={element}
       aria-label={title}
       onClose={onClose}
-      onClick={(event) => event.target === element.current && onClose()}
+      onPointerDown={({ target }) => {
+        pressed.current = target;
+      }}
+      onClick={({ target }) =>
+        target === element.current && target === pressed.current && onClose()
+      }
       className={cx(
         wide ? "w-[min(44rem,calc(100vw-2rem))]" : "w-[min(26rem,calc(100vw-2rem))]",
         "m-auto text-left rounded-xl border border-line-strong bg-surface p-0 text-ink backdrop:bg-[#0008] max-sm:mb-0 max-sm:w-full max-sm:max-w-full max-sm:rounded-b-none",

@@ -49,7 +49,7 @@ export function Problem({ children }: { children: ReactNode }) {
   return (
     <p role="alert" className="flex items-start gap-2 text-left text-sm text-bad">
       <CircleAlert size={16} aria-hidden className="mt-px shrink-0" />
-      <span className="min-w-0">{children}</span>
+      <span className="min-w-0 first-letter:uppercase">{children}</span>
     </p>
   );
 }

@@ -52,7 +52,11 @@ function Shared({ link }: { link: string }) {
   if (query.data === null) return <Over />;
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
-      <PageTitle title={words.shared.title} intro={words.shared.intro} />
+      <PageTitle
+        title={words.shared.title}
+        aside={<bdi translate="no">{query.data.name}</bdi>}
+        intro={words.shared.intro}
+      />
       <TabLinks tabs={TABS} hash={link} />
       <Outlet />
     </div>

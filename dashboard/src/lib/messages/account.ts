@@ -40,6 +40,8 @@ export const entry = {
     "It takes no e-mail address and no wallet. Your miners go on logging in with your address.",
   registerClosed: "This pool takes no new accounts at the moment.",
   awaitsApproval: "The account is made. You can log in once the pool’s operator has approved it.",
+  keepPassword:
+    "Keep the password safe: until you own an address or confirm an e-mail address, only the pool’s operator can replace it.",
   create: "Create the account",
   nameHint: "3 to 32 letters, digits, dots, dashes or underscores.",
   passwordHint: (least: number) => `At least ${least} characters; a few unrelated words do well.`,
@@ -74,7 +76,7 @@ export const followed = {
   emptyText: "Follow the address that your miners are paid to. An exchange’s address will do.",
   columns: {
     address: "Address",
-    standing: "Standing",
+    standing: "Status",
     hashrate: "Hashrate",
     workers: "Active workers",
     balance: "Balance",
@@ -172,7 +174,7 @@ export const access = {
   },
   links: {
     title: "Read-only links",
-    text: "Whoever has such a link sees your addresses, groups and workers without logging in, and can change nothing.",
+    text: "Whoever has such a link sees its name and your addresses, groups and workers without logging in, and can change nothing.",
     label: "Whom the link is for",
     make: "Make a link",
     made: "Your new link",

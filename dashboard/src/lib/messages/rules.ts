@@ -59,7 +59,7 @@ export const rules = {
     "One that lets your worker send a share every few seconds. It follows your speed, and is known to every node. Ask for a fixed one with d=5000 in the password.",
   bans: "A worker most of whose shares are bad is refused for ten minutes and told why. Stale shares, and shares lost in a failover, never count.",
   keptWithAccounts:
-    "Your address, worker names, and counts of shares; whatever is on the blockchain anyway. This browser keeps the last five addresses you looked at, until you clear them. Only if you make an account: a cookie while you are logged in; its name, addresses, groups and notices; and, encrypted, the hash of its password, its contacts, and the IP address and browser of each session. You can export and delete it; backups keep it until they expire.",
+    "Your address, worker names, and counts of shares; whatever is on the blockchain anyway. This browser keeps the last five addresses you looked at, until you clear them. Only if you make an account: a cookie while you are logged in; its name, addresses, groups, notices and the kinds of browser it is logged in with; and, encrypted, the hash of its password, its contacts, and the IP address of each session. You can export and delete it; backups keep it until they expire.",
   kept: "Your address, worker names, and counts of shares; whatever is on the blockchain anyway. There is no account, no e-mail address, no cookie. This browser keeps the last five addresses you looked at, until you clear them.",
   contact: "Contact",
 } as const;

@@ -3,7 +3,7 @@
 export const signing = {
   text_step: "1. This is the text",
   text_check:
-    "It names the pool and your address. Sign nothing that names another website than the pool’s own.",
+    "It names the pool and what you agree to. Sign nothing that names another website than the pool’s own.",
   copyText: "Copy the text",
   holds: (minutes: string) => `It can be used once, within ${minutes}.`,
   overdue: "This text is too old by now; get a new one.",

@@ -57,6 +57,7 @@ function RegisterForm() {
         onChange={setPassword}
       />
       {field.element}
+      <p className="text-sm">{words.keepPassword}</p>
     </Form>
   );
 }
