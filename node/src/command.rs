@@ -1,6 +1,7 @@
 //! The table of commands. Each has a module with all that is its own: arguments and what `--help` says of
 //! them, what it does, and what it prints. It returns the exit code, or an error that is printed once.
 
+mod account;
 mod backup;
 mod ban;
 mod block;
@@ -16,6 +17,7 @@ mod loadgen;
 mod man;
 mod miner;
 mod node;
+mod notice;
 mod payout;
 mod pool;
 mod pow;
@@ -72,6 +74,10 @@ enum Command {
     #[command(subcommand)]
     Token(token::TokenCommand),
     #[command(subcommand)]
+    Account(account::AccountCommand),
+    #[command(subcommand)]
+    Notice(notice::NoticeCommand),
+    #[command(subcommand)]
     Ban(ban::BanCommand),
     #[command(subcommand)]
     Block(block::BlockCommand),
@@ -116,6 +122,8 @@ fn execute(command: &Command, interfere: Interfere) -> anyhow::Result<ExitCode> 
         Command::Payout(args) => runtime()?.block_on(payout::execute(args)),
         Command::Pool(args) => runtime()?.block_on(pool::execute(args)),
         Command::Token(args) => runtime()?.block_on(token::execute(args)),
+        Command::Account(args) => runtime()?.block_on(account::execute(args)),
+        Command::Notice(args) => runtime()?.block_on(notice::execute(args)),
         Command::Ban(args) => runtime()?.block_on(ban::execute(args)),
         Command::Block(args) => runtime()?.block_on(block::execute(args)),
         Command::Backup(args) => runtime()?.block_on(backup::execute(args)),

@@ -4,6 +4,7 @@
 //! `[settings]` section says how a cluster is created, and what `raftpool pool apply` proposes.
 //! A file is parsed strictly: an unknown key is refused with the nearest valid name.
 
+mod accounts;
 mod acme;
 mod api;
 mod backup;
@@ -16,9 +17,11 @@ mod forms;
 mod health;
 mod init;
 mod listening;
+mod notices;
 mod paths;
 mod public;
 mod reference;
+mod secrets;
 mod sections;
 mod settings;
 mod stratum;
@@ -37,6 +40,7 @@ use document::Mistake;
 use faults::Fault;
 use text::Decoded;
 
+pub use accounts::{AccountsSection, PanelSection};
 pub use acme::{AcmeSection, Proof};
 pub(crate) use api::CERTIFICATE_FILE;
 pub use api::{ApiSection, ApiTlsSection};
@@ -46,8 +50,10 @@ pub use dns::DnsSection;
 pub use environment::environment;
 pub use health::HealthSection;
 pub use init::{InitError, Membership, NewNode, NewWallet};
+pub use notices::NoticesSection;
 pub use public::PublicSection;
 pub use reference::{example, reference};
+pub(crate) use secrets::read_secret;
 pub use sections::{
     DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
     WalletSection,
@@ -120,8 +126,8 @@ pub enum ConfigError {
 }
 
 impl Config {
-    /// Reads, overrides from `environment` and checks the file at `path`, and reads the secrets that
-    /// it names.
+    /// Reads, overrides from `environment` and checks the file at `path`, and reads the wallet's
+    /// password.
     ///
     /// # Errors
     /// The first problem found, with its place.
@@ -241,6 +247,7 @@ impl Config {
         doubts
             .chain(self.doubt_about_password())
             .chain(self.doubts_about_tls())
+            .chain(self.raw.doubts_about_accounts())
             .collect()
     }
 

@@ -3,6 +3,7 @@
 //! Each look is independent and bounded in time, and none changes anything: a file to measure the
 //! disk with is removed again, and addresses are listened on for a moment only while no node runs.
 
+mod accounts;
 mod chain;
 mod finding;
 mod host;
@@ -28,6 +29,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.extend(host::examine_for_start(config).await);
     }
     findings.extend(node.findings);
+    findings.extend(accounts::examine(&config.raw));
     findings.extend(names::examine(config).await);
     findings.extend(chain::examine(config).await);
     // Stable: within one severity they stay in the order in which a node needs them.

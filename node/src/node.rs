@@ -5,6 +5,8 @@
 //! known (the log, the admin socket, the API); it serves miners, and pays, as soon as it is a
 //! member of a cluster whose settings it knows.
 
+mod accounts;
+mod background;
 mod backups;
 mod bans;
 mod cluster_admin;
@@ -21,14 +23,17 @@ mod payouts;
 mod report;
 mod serving;
 mod site;
+mod vitals;
 mod xelis;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_api::{AdminParts, AdminServer, ApiParts, ApiServer, HealthParts, HealthServer};
-use raftpool_ledger::Cluster;
+use raftpool_api::panel::{PanelParts, PanelServer};
+use raftpool_api::{
+    AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, HealthParts, HealthServer,
+};
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
 use tokio::sync::{Mutex, mpsc};
@@ -37,6 +42,8 @@ use crate::config::{ClusterSection, Config};
 use crate::https::{Https, Keeper};
 use crate::process::NodeAddresses;
 use crate::system::{SystemClock, now_ms};
+use accounts::NodeAccounts;
+use background::Background;
 use backups::{BackupClock, Backups};
 use bans::NodeBans;
 use cluster_admin::ClusterAdmin;
@@ -48,6 +55,7 @@ use report::Reporter;
 use serving::{Serving, Slot};
 use xelis::DaemonServer;
 
+pub(crate) use accounts::keys::KEY_FAULT;
 pub use founding::FoundingError;
 pub use interference::{Interference, WrapCluster};
 pub(crate) use last_stop::{LastStop, file_in as file_of_last_stop};
@@ -68,6 +76,8 @@ pub struct Node {
     drainer: Drainer,
     api: ApiServer,
     admin: AdminServer,
+    panel: Option<PanelServer>,
+    background: Background,
     health: Option<HealthServer>,
     naming: Option<Naming>,
     backup_clock: Option<BackupClock>,
@@ -97,70 +107,66 @@ impl Node {
         interference: Interference,
         fatal: mpsc::Receiver<String>,
     ) -> anyhow::Result<Self> {
-        let clock = Arc::new(SystemClock);
         let mark = DrainMark::default();
         let registry = start_registry(&config, &raft, &mark)?;
-        let cluster: Arc<dyn Cluster> = raft.clone();
+        let accounts = NodeAccounts::start(&config.raw, &registry)?;
         let serving = Arc::new(Slot::default());
         let live = Facts::start(raft.clone(), serving.clone(), mark.clone());
         let public = &config.raw.public;
         let reporter = Reporter::start(raft.clone(), serving.clone(), mark.clone(), public);
-        let cluster_admin = ClusterAdmin::start(raft.clone(), reporter);
+        let control = ClusterAdmin::start(raft.clone(), reporter.clone());
         let issuer = Arc::new(xelis::Issuer::new(config.raw.pool.network));
         let times = drain_times(&config);
-        let drainer = Drainer::new(
-            raft.clone(),
-            serving.clone(),
-            cluster_admin.clone(),
-            mark,
-            times,
-        );
+        let drainer = Drainer::new(raft.clone(), serving.clone(), control.clone(), mark, times);
         let (backups, backup_clock) = Backups::start(&raft, &config, &registry)?;
         let parts = AdminParts {
             backups,
-            cluster: cluster.clone(),
-            clock: clock.clone(),
-            control: cluster_admin.clone(),
+            accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
+            cluster: raft.clone(),
+            clock: Arc::new(SystemClock),
+            control: control.clone(),
             drain: Arc::new(drainer.clone()),
             issuer: issuer.clone(),
             bans: Arc::new(NodeBans(serving.clone())),
             payouts: Arc::new(NodePayouts(serving.clone())),
         };
-        let admin = AdminServer::start(&config.admin_socket(), parts)
-            .await
-            .context("start the admin socket")?;
-        let health = start_health(&config, &cluster, &live, &registry).await?;
+        let admin = AdminServer::start(&config.admin_socket(), parts).await;
+        let admin = admin.context("start the admin socket")?;
+        let health = start_health(&config, &raft, &live, &registry).await?;
         let https = Https::start(&config, &registry, &raft)?;
-        cluster_admin.share_certificate(https.shared.as_ref());
+        control.share_certificate(https.shared.as_ref());
+        let panel = start_panel(&config, &admin, https.tls.clone()).await?;
         let parts = ApiParts {
-            cluster,
-            clock,
+            accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
+            cluster: raft.clone(),
+            clock: Arc::new(SystemClock),
             registry: registry.clone(),
             live,
-            control: cluster_admin.clone(),
+            control: control.clone(),
             issuer,
             about: facts::about(&config),
             site: site::files(),
             miners: serving.getwork_router().merge(https.router()),
             tls: https.tls,
         };
-        let api = ApiServer::start(config.raw.api.to_config(), parts)
-            .await
-            .context("start the API")?;
-        cluster_admin.set_api_address(api.local_addr());
-        let naming = start_naming(&config, &cluster_admin, &registry).await?;
+        let api = ApiServer::start(config.raw.api.to_config(), parts).await;
+        let api = api.context("start the API")?;
+        reporter.set_api_address(api.local_addr());
+        let seen = reporter.seen.clone();
         Ok(Self {
+            naming: start_naming(&config, &control, &registry).await?,
+            background: Background::start(&raft, &registry, control.clone(), accounts, seen)?,
             config,
             interference,
             raft,
             registry,
             serving,
-            cluster_admin,
+            cluster_admin: control,
             drainer,
             api,
             admin,
             health,
-            naming,
+            panel,
             backup_clock,
             certificate_keeper: https.keeper,
             fatal: Mutex::new(fatal),
@@ -196,6 +202,7 @@ impl Node {
             api: self.api.local_addr(),
             peer: self.raft.peer_address(),
             health: self.health.as_ref().map(HealthServer::local_addr),
+            panel: self.panel.as_ref().map(PanelServer::local_addr),
             dns: self
                 .naming
                 .as_ref()
@@ -247,6 +254,8 @@ impl Node {
         drop(self.naming);
         drop(self.backup_clock);
         drop(self.certificate_keeper);
+        // While it still leads, and can note what it has sent.
+        self.background.shutdown().await;
         if self.raft.peer_address().is_some() && !self.raft.hand_over().await {
             tracing::info!("no other voter can take over at once");
         }
@@ -254,12 +263,28 @@ impl Node {
         if let Some(serving) = self.serving.take() {
             serving.shutdown().await;
         }
+        if let Some(panel) = self.panel {
+            panel.shutdown().await;
+        }
         self.admin.shutdown().await;
         if let Some(health) = self.health {
             health.shutdown().await;
         }
         self.raft.shutdown().await;
     }
+}
+
+async fn start_panel(
+    config: &Config,
+    admin: &AdminServer,
+    tls: Option<ApiTls>,
+) -> anyhow::Result<Option<PanelServer>> {
+    let Some(section) = &config.raw.panel else {
+        return Ok(None);
+    };
+    let site = site::files();
+    let started = PanelServer::start(section.to_config(), PanelParts { admin, site, tls }).await;
+    Ok(Some(started.context("start the panel")?))
 }
 
 async fn start_naming(
@@ -276,7 +301,7 @@ async fn start_naming(
 
 async fn start_health(
     config: &Config,
-    cluster: &Arc<dyn Cluster>,
+    raft: &Arc<RaftNode>,
     live: &Arc<Facts>,
     registry: &prometheus::Registry,
 ) -> anyhow::Result<Option<HealthServer>> {
@@ -284,7 +309,7 @@ async fn start_health(
         return Ok(None);
     };
     let parts = HealthParts {
-        cluster: cluster.clone(),
+        cluster: raft.clone(),
         live: live.clone(),
         registry: registry.clone(),
     };

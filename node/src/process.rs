@@ -25,6 +25,9 @@ pub struct NodeAddresses {
     /// For questions about the pool's name, UDP and TCP; none in a node without a name server.
     #[serde(default)]
     pub dns: Option<std::net::SocketAddr>,
+    /// For operators' browsers; none in a node without a panel.
+    #[serde(default)]
+    pub panel: Option<std::net::SocketAddr>,
 }
 
 /// Where a simulated network listens, as written to `--addresses-file`.

@@ -512,6 +512,32 @@ tests:
               runbook: ops/runbooks/CertificateFaulty.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_accounts_key_mismatch{instance="node-1:9100"}', values: '1x40' }
+      - { series: 'raftpool_notices_oldest_due_seconds{instance="node-1:9100"}', values: '0+60x40' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="retry"}', values: '0+1x40' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="sent"}', values: '7x40' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="sms",result="sent"}', values: '0+1x40' }
+    alert_rule_test:
+      - alertname: AccountsKeyMismatch
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 lacks a key that accounts are sealed with'
+              runbook: ops/runbooks/AccountsKeyMismatch.md
+      - alertname: NoticesStuck
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'notices do not get out'
+              runbook: ops/runbooks/NoticesStuck.md
+          - exp_labels: { way: 'mail', severity: 'ticket' }
+            exp_annotations:
+              summary: 'notices do not get out by mail'
+              runbook: ops/runbooks/NoticesStuck.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_backup_newest_timestamp_seconds{instance="node-1:9100"}', values: '60x400' }
       - { series: 'raftpool_backup_newest_timestamp_seconds{instance="node-2:9100"}', values: '0x400' }
     alert_rule_test:
@@ -577,6 +603,11 @@ tests:
       - { series: 'raftpool_stratum_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '0x130' }
       - { series: 'raftpool_api_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '31536000x130' }
       - { series: 'raftpool_api_certificate_faults{instance="node-1:9100"}', values: '0x130' }
+      - { series: 'raftpool_accounts_key_mismatch{instance="node-1:9100"}', values: '0x130' }
+      - { series: 'raftpool_notices_oldest_due_seconds{instance="node-1:9100"}', values: '1x130' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="retry"}', values: '0+1x130' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="sent"}', values: '0+9x130' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="webhook",result="retry"}', values: '0+1x130' }
       - { series: 'raftpool_http_requests_total{instance="node-1:9100",route="/",status="2xx"}', values: '0+80x130' }
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="insolvent"}', values: '0x130' }
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="foreign_spend"}', values: '0x130' }
@@ -632,3 +663,5 @@ tests:
       - { alertname: BackupOld, eval_time: 2h, exp_alerts: [] }
       - { alertname: BackupNotCopied, eval_time: 2h, exp_alerts: [] }
       - { alertname: ApiErrors, eval_time: 2h, exp_alerts: [] }
+      - { alertname: AccountsKeyMismatch, eval_time: 2h, exp_alerts: [] }
+      - { alertname: NoticesStuck, eval_time: 2h, exp_alerts: [] }

@@ -257,3 +257,18 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the API''s answers on {{ $labels.instance }} are errors'
           runbook: ops/runbooks/ApiErrors.md
+      - alert: AccountsKeyMismatch
+        expr: 'raftpool_accounts_key_mismatch == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} lacks a key that accounts are sealed with'
+          runbook: ops/runbooks/AccountsKeyMismatch.md
+      # Only the ways whose servers are the pool's: a webhook that fails is its owner's business.
+      - alert: NoticesStuck
+        expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or (sum by (way) (increase(raftpool_notices_total{way=~"mail|sms|telegram",result=~"retry|failed|unknown"}[1h])) > 2.5 unless sum by (way) (increase(raftpool_notices_total{result="sent"}[1h])) > 0)'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'notices do not get out{{ if $labels.way }} by {{ $labels.way }}{{ end }}'
+          runbook: ops/runbooks/NoticesStuck.md

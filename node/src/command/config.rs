@@ -93,6 +93,10 @@ pub(super) fn execute(command: &ConfigCommand) -> anyhow::Result<ExitCode> {
 
 fn check(file: &Path) -> anyhow::Result<()> {
     let config = Config::load(file, environment()?)?;
+    if let Some(accounts) = &config.raw.accounts {
+        accounts.read_keys()?;
+        config.raw.ways()?;
+    }
     println!(
         "{} is valid: node {} of a {} pool paying to {}",
         file.display(),

@@ -5,6 +5,7 @@
 
 mod directory;
 mod network;
+mod operator;
 mod pool;
 mod screen;
 mod story;
@@ -31,7 +32,8 @@ const REFRESH: Duration = Duration::from_millis(1_000);
 /// Show a whole pool at work on a simulated XELIS network
 ///
 /// Starts a simulated network, a cluster of three nodes and three miners with real hashing, and
-/// shows the nodes, shares, blocks, maturity, balances and payouts on one screen. Kill a node
+/// shows the nodes, shares, blocks, maturity, balances and payouts on one screen, with where
+/// to make an account and how to log in to the operators' panel. Kill a node
 /// with `raftpool demo kill 1` in another terminal and watch the others go on. Ctrl-C ends
 /// everything; the next run continues where this one stopped.
 #[derive(Debug, Args)]

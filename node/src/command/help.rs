@@ -24,6 +24,21 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/payments.md"),
     ),
     (
+        "accounts",
+        "one place for several addresses",
+        include_str!("../../../docs/accounts.md"),
+    ),
+    (
+        "groups",
+        "of workers",
+        include_str!("../../../docs/groups.md"),
+    ),
+    (
+        "notices",
+        "by mail, SMS, chat or webhook",
+        include_str!("../../../docs/notices.md"),
+    ),
+    (
         "one-node",
         "start a pool",
         include_str!("../../../docs/one-node.md"),
@@ -42,6 +57,11 @@ const PAGES: &[(&str, &str, &str)] = &[
         "payouts",
         "look after payouts",
         include_str!("../../../docs/payouts.md"),
+    ),
+    (
+        "panel",
+        "run the pool from a browser",
+        include_str!("../../../docs/panel.md"),
     ),
     (
         "backups",

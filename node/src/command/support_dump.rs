@@ -3,7 +3,8 @@
 //!
 //! Whatever cannot be had is named in `missing.txt` and keeps nothing else from being there, so that
 //! a node that does not run, or hangs, can be told of as well. Left out on purpose: keys, passwords
-//! and tokens, which no file named here holds; lists of bans, which name IP addresses; the books.
+//! and tokens, which no file named here holds; lists of bans, which name IP addresses; people's
+//! accounts; the books.
 
 mod collect;
 mod redact;

@@ -10,7 +10,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::server::ParsedCertificate;
 
 /// Readable by users that are neither the owner nor of the group.
-const READABLE_BY_ALL: u32 = 0o004;
+pub(super) const READABLE_BY_ALL: u32 = 0o004;
 
 /// One of them.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -16,6 +16,8 @@ impl RawConfig {
         let also = self.api.listen_also.iter();
         listening.extend(also.map(|one| ("api.listen_also", *one)));
         listening.extend(self.health.listen.map(|one| ("health.listen", one)));
+        let panel = self.panel.as_ref();
+        listening.extend(panel.map(|panel| ("panel.listen", panel.listen)));
         let cluster = self.cluster.as_ref();
         listening.extend(cluster.map(|cluster| ("cluster.listen", cluster.listen)));
         let dns = self.dns.as_ref();

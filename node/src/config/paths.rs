@@ -33,6 +33,12 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
             resolve("api.tls.acme.trust", trust)?;
         }
     }
+    for (key, file) in raw.secret_files_mut() {
+        resolve(key, file)?;
+    }
+    if let Some(trust) = &mut raw.notices.trust {
+        resolve("notices.trust", trust)?;
+    }
     if let Some(backup) = &mut raw.backup {
         resolve("backup.directory", &mut backup.directory)?;
     }

@@ -81,7 +81,11 @@ impl PublicSection {
 }
 
 /// What is wrong here would be a dead link on a page, or a hole in its policy of what it may load.
-fn check_url(key: &'static str, url: &str, placeholder: Option<&str>) -> Result<(), ConfigError> {
+pub(super) fn check_url(
+    key: &'static str,
+    url: &str,
+    placeholder: Option<&str>,
+) -> Result<(), ConfigError> {
     let rest = ["https://", "http://", "mailto:"]
         .iter()
         .find_map(|scheme| url.strip_prefix(scheme));

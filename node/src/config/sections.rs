@@ -8,12 +8,14 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ConfigError;
+use super::accounts::{AccountsSection, PanelSection};
 use super::api::ApiSection;
 use super::backup::BackupSection;
 use super::cluster::{ClusterSection, StorageSection};
 use super::dns::DnsSection;
 use super::forms;
 use super::health::HealthSection;
+use super::notices::NoticesSection;
 use super::public::PublicSection;
 use super::settings::SettingsSection;
 use super::stratum::StratumSection;
@@ -45,6 +47,13 @@ pub struct RawConfig {
     /// The HTTP side.
     #[serde(default)]
     pub api: ApiSection,
+    /// People's accounts, with their groups and notices; nobody logs in to a node without it.
+    pub accounts: Option<AccountsSection>,
+    /// The operators' panel, on a listener of its own; a node without it has none.
+    pub panel: Option<PanelSection>,
+    /// How notices go out; the same on every node.
+    #[serde(default)]
+    pub notices: NoticesSection,
     /// The listener for probes.
     #[serde(default)]
     pub health: HealthSection,
@@ -301,6 +310,8 @@ impl RawConfig {
             dns.check()?;
         }
         self.public.check()?;
+        self.check_accounts()?;
+        self.notices.check()?;
         if let Some(cluster) = &self.cluster {
             cluster.check()?;
         }

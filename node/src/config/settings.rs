@@ -1,6 +1,6 @@
 //! The section that is proposed as a command: what changes money.
 
-use raftpool_ledger::command::{NetworkFeePayer, Scheme, Settings};
+use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, Settings};
 use raftpool_ledger::settings::{check_settings, offer, scheme_of_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -47,6 +47,11 @@ pub struct SettingsSection {
     pub payout_approval_above_atomic: Option<u64>,
     /// Who bears the network fee of payouts: "miners" or "pool".
     pub network_fee_payer: String,
+    /// Whether a payout that waits for approval needs that of two operators.
+    pub payout_two_approvals: bool,
+    /// Who may make an account: "open" (everybody), "approved" (everybody, and an operator lets each
+    /// in) or "closed".
+    pub registration: String,
 }
 
 impl Default for SettingsSection {
@@ -68,6 +73,8 @@ impl Default for SettingsSection {
             payout_daily_limit_atomic: 0,
             payout_approval_above_atomic: None,
             network_fee_payer: "miners".into(),
+            payout_two_approvals: false,
+            registration: "open".into(),
         }
     }
 }
@@ -76,7 +83,7 @@ impl SettingsSection {
     /// The settings as the ledger knows them.
     ///
     /// # Errors
-    /// When a scheme or the bearer of the network fee is unknown, or the ledger refuses them.
+    /// When a word in them is unknown, or the ledger refuses them.
     pub fn to_ledger(&self, config: &RawConfig) -> Result<Settings, ConfigError> {
         let mut offered = Vec::new();
         for name in &self.schemes {
@@ -101,6 +108,8 @@ impl SettingsSection {
             payout_daily_limit_atomic: self.payout_daily_limit_atomic,
             payout_approval_above_atomic: self.payout_approval_above_atomic,
             network_fee_payer: fee_payer(&self.network_fee_payer)?.into(),
+            payout_two_approvals: self.payout_two_approvals,
+            registration: registration(&self.registration)?.into(),
             ..Settings::default()
         };
         offer(&mut settings, &offered);
@@ -120,6 +129,18 @@ pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigErro
         key,
         problem: format!("scheme `{name}` is unknown; known are pplns, pps, fpps and solo"),
     })
+}
+
+fn registration(name: &str) -> Result<Registration, ConfigError> {
+    match forms::name(name).as_str() {
+        "open" => Ok(Registration::Open),
+        "approved" => Ok(Registration::Approved),
+        "closed" => Ok(Registration::Closed),
+        _ => Err(ConfigError::Value {
+            key: "settings.registration",
+            problem: format!("`{name}` is unknown; known are open, approved and closed"),
+        }),
+    }
 }
 
 fn fee_payer(name: &str) -> Result<NetworkFeePayer, ConfigError> {

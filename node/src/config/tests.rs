@@ -1,6 +1,7 @@
 //! Goal: each mistake an operator can make in the file gets an answer that says where and what.
 //! Method: parse small files with one mistake each and compare the message.
 
+mod accounts;
 mod forms;
 
 use std::path::Path;

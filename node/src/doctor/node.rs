@@ -6,6 +6,7 @@ use raftpool_api::{At, paths};
 
 use super::finding::{Finding, chain_of};
 use crate::admin_client::{AdminClient, is_not_running, is_unreadable};
+use crate::node::KEY_FAULT;
 
 /// What was seen of a node.
 pub(super) struct Seen {
@@ -69,7 +70,17 @@ fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
         findings.push(Finding::fine("cluster", format!("{nodes} nodes, all well")));
     }
     findings.extend(of_distances(status));
+    findings.extend(of_keys(status));
     findings
+}
+
+/// For the cluster it is a warning; of this node a part does not work.
+fn of_keys(status: &ClusterStatus) -> Option<Finding> {
+    let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
+    let mut faults = own.vitals.as_ref()?.faults.iter();
+    let fault = faults.find(|fault| fault.kind == KEY_FAULT)?;
+    let advice = "ops/runbooks/AccountsKeyMismatch.md has what to do";
+    Some(Finding::problem("accounts", fault.detail.clone(), advice))
 }
 
 /// How far the other nodes are, which decides how soon a lost leader can be noticed.

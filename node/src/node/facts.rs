@@ -168,18 +168,11 @@ impl LiveFacts for Facts {
     fn node(&self) -> NodeFacts {
         let facts = self.serving.look(|serving| {
             let status = serving.payouts.status();
-            let daemons = serving.chain.local.health().into_iter();
-            let daemons = daemons.map(|daemon| Daemon {
-                name: daemon.name,
-                healthy: daemon.healthy,
-                height: daemon.height,
-                problem: daemon.problem,
-            });
             NodeFacts {
                 build: build(),
                 started_at_ms: self.started_at_ms,
                 miner_connections: serving.stratum.connections() as u64,
-                daemons: daemons.collect(),
+                daemons: daemons_of(serving),
                 template: Self::template(serving),
                 stability_heights: STABLE_HEIGHTS,
                 payout: PayoutFacts {
@@ -260,6 +253,18 @@ fn build() -> BuildFacts {
         version: env!("CARGO_PKG_VERSION").into(),
         revision: None,
     }
+}
+
+/// How the node's own daemons are.
+pub(super) fn daemons_of(serving: &Serving) -> Vec<Daemon> {
+    let daemons = serving.chain.local.health().into_iter();
+    let daemons = daemons.map(|daemon| Daemon {
+        name: daemon.name,
+        healthy: daemon.healthy,
+        height: daemon.height,
+        problem: daemon.problem,
+    });
+    daemons.collect()
 }
 
 /// The newest step of the payouts, in words.

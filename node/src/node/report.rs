@@ -6,16 +6,19 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::dto::word::Words;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
-use raftpool_raft::{PeerStatus, RaftNode};
+use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
+use super::KEY_FAULT;
 use super::drain::DrainMark;
-use super::facts::{alarms_of, status_of, waiting_for};
+use super::facts::{alarms_of, daemons_of, status_of, waiting_for};
 use super::serving::{Serving, Slot};
+use super::vitals::Seen;
 use crate::config::PublicSection;
 use crate::system::now_ms;
 
@@ -38,6 +41,8 @@ pub(super) struct Reporter {
     started_at_ms: u64,
     api_address: OnceLock<SocketAddr>,
     samples: Mutex<VecDeque<Sample>>,
+    /// Kept up by the lookout.
+    pub(super) seen: Arc<Seen>,
     /// Without the endpoints.
     public: PublicFacts,
 }
@@ -65,6 +70,7 @@ impl Reporter {
             started_at_ms: now_ms(),
             api_address: OnceLock::new(),
             samples: Mutex::default(),
+            seen: Arc::default(),
             public: PublicFacts {
                 name: public.node_name.clone().unwrap_or_default(),
                 region: public.region.clone().unwrap_or_default(),
@@ -112,30 +118,38 @@ impl Reporter {
                 .map_or_else(String::new, |(phase, _)| phase.word().to_owned()),
             ..NodeReport::default()
         };
-        if self
-            .serving
-            .look(|serving| fill(&mut report, serving))
-            .is_none()
-        {
+        let served = self.serving.look(|serving| fill(&mut report, serving));
+        let mut vitals = served.unwrap_or_else(|| {
             report.waiting_reason = waiting_for(&self.raft);
+            Vitals::default()
+        });
+        for fault in self.faults(status) {
+            report.errors.push(fault.detail.clone());
+            vitals.faults.push(fault);
         }
+        vitals.gauges = self.seen.gauges.lock().clone();
+        report.vitals_json = serde_json::to_string(&vitals).unwrap_or_default();
         report
-            .errors
-            .extend(clock_error(self.books_time_ms(), now_ms()));
-        report.errors.extend(status.stopped);
-        report.errors.extend(status.divergence);
-        report.errors.extend(status.twin);
-        report.errors.extend(status.address_problem);
+    }
+
+    /// What can be wrong with a node whether it serves or not.
+    fn faults(&self, status: RaftStatus) -> Vec<Fault> {
         let limit = self.raft.round_trip_max();
-        report
-            .errors
-            .extend(distance_error(&status.round_trips, limit));
-        report.errors.extend(
-            status
-                .peer
-                .and_then(|peer| certificate_error(&peer, now_ms())),
-        );
-        report
+        let certificate = |peer| certificate_error(&peer, now_ms());
+        let errors = [
+            ("clock", clock_error(self.books_time_ms(), now_ms())),
+            ("stopped", status.stopped),
+            ("diverged", status.divergence),
+            ("twin", status.twin),
+            ("address", status.address_problem),
+            ("distance", distance_error(&status.round_trips, limit)),
+            ("certificate", status.peer.and_then(certificate)),
+            (KEY_FAULT, self.seen.fit.borrow().trouble.clone()),
+        ];
+        let errors = errors.into_iter();
+        errors
+            .filter_map(|(kind, error)| Some(fault(kind, &error?)))
+            .collect()
     }
 
     /// What strangers may know: names, and where miners connect once they can.
@@ -244,7 +258,16 @@ fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
     (per_second(shares, 1_000), per_second(work, 1))
 }
 
-fn fill(report: &mut NodeReport, serving: &Serving) {
+fn fault(kind: &str, detail: &str) -> Fault {
+    Fault {
+        kind: kind.into(),
+        detail: detail.into(),
+    }
+}
+
+/// Adds what a node that serves knows, and gives the same for the panel.
+fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
+    let mut faults = Vec::new();
     report.serving = true;
     report.connections = serving.stratum.connections() as u64;
     let daemons = serving.chain.local.health().into_iter();
@@ -260,6 +283,7 @@ fn fill(report: &mut NodeReport, serving: &Serving) {
     if !is_daemon_healthy {
         let error = "none of its daemons can be used: it works with those of other nodes";
         report.errors.push(error.into());
+        faults.push(fault("no_daemon", error));
     }
     if let Some(template) = serving.chain.templates.borrow().as_ref() {
         let received = serving
@@ -271,7 +295,14 @@ fn fill(report: &mut NodeReport, serving: &Serving) {
     }
     let status = serving.payouts.status();
     report.errors.extend(alarms_of(&status));
+    let alarms = status.alarms.iter();
+    faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
     report.payout_status = status_of(status);
+    Vitals {
+        daemons: daemons_of(serving),
+        faults,
+        ..Vitals::default()
+    }
 }
 
 #[cfg(test)]

@@ -17,11 +17,13 @@ const MARK_TEXT: &str =
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
 /// Files and folders in the directory itself; the logs come on top.
-const NAMES: [&str; 7] = [
+const NAMES: [&str; 9] = [
+    "accounts.key",
     "authority",
     "network.json",
     "network.log",
     "network-state.json",
+    "operator.json",
     "ports.json",
     "processes.json",
     "wallet-password",

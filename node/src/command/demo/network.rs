@@ -9,6 +9,7 @@ use raftpool_raft::CertificateAuthority;
 use serde::{Deserialize, Serialize};
 
 use super::directory::CONFIGURATION_HEAD;
+use crate::command::account::make_key_file;
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
 
@@ -32,6 +33,9 @@ pub(super) struct NodePorts {
     /// before.
     #[serde(default)]
     api: u16,
+    /// For the panel; 0 in a directory from before.
+    #[serde(default)]
+    panel: u16,
 }
 
 /// Where the demo keeps what.
@@ -49,11 +53,19 @@ impl Layout {
         }
         let directory = directory.to_owned();
         write(&directory.join("wallet-password"), "demo\n")?;
+        let key_file = directory.join("accounts.key");
+        if !key_file.exists() {
+            make_key_file(&key_file)?;
+        }
         Ok(Self { directory })
     }
 
     pub(super) fn log(&self, name: &str) -> PathBuf {
         self.directory.join(format!("{name}.log"))
+    }
+
+    pub(super) fn operator_file(&self) -> PathBuf {
+        self.directory.join("operator.json")
     }
 
     pub(super) fn network_file(&self) -> PathBuf {
@@ -138,7 +150,7 @@ impl Layout {
                 .with_context(|| format!("read {}", file.display()))?;
             for port in ports
                 .iter()
-                .flat_map(|ports| [ports.peer, ports.stratum, ports.api])
+                .flat_map(|ports| [ports.peer, ports.stratum, ports.api, ports.panel])
             {
                 if TcpListener::bind(("127.0.0.1", port)).is_err() {
                     bail!("port {port} of an earlier run is taken; run the demo with --fresh");
@@ -147,7 +159,7 @@ impl Layout {
             return Ok(ports);
         }
         // All at once, so that none is found twice.
-        let listeners: Result<Vec<_>, _> = (0..3 * NODES.len())
+        let listeners: Result<Vec<_>, _> = (0..4 * NODES.len())
             .map(|_| TcpListener::bind(("127.0.0.1", 0)))
             .collect();
         let listeners = listeners.context("find free ports")?;
@@ -155,9 +167,10 @@ impl Layout {
         let ports: Result<Vec<_>, _> = (0..NODES.len())
             .map(|n| {
                 Ok::<_, std::io::Error>(NodePorts {
-                    peer: port(3 * n)?,
-                    stratum: port(3 * n + 1)?,
-                    api: port(3 * n + 2)?,
+                    peer: port(4 * n)?,
+                    stratum: port(4 * n + 1)?,
+                    api: port(4 * n + 2)?,
+                    panel: port(4 * n + 3)?,
                 })
             })
             .collect();
@@ -209,6 +222,13 @@ verifier_threads = 1
 step_interval_ms = 1000
 [api]
 listen = "127.0.0.1:{api}"
+[accounts]
+key_file = "../accounts.key"
+# The miners keep the cores of this machine busy.
+hashing_nice = 0
+{site_url}
+[panel]
+listen = "127.0.0.1:{panel}"
 [health]
 listen = "127.0.0.1:0"
 [public]
@@ -226,6 +246,11 @@ payout_interval_ms = 20000
             0 => String::new(),
             port => format!("api_url = \"http://127.0.0.1:{port}\""),
         },
+        site_url = match ports.api {
+            0 => String::new(),
+            port => format!("url = \"http://localhost:{port}\""),
+        },
+        panel = ports.panel,
         stratum = ports.stratum,
         pool = network.pool_address,
         daemon = network.daemon,

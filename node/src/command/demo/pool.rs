@@ -17,7 +17,8 @@ use serde::de::DeserializeOwned;
 
 use super::DemoRunArgs;
 use super::network::{Layout, NODES, NodePorts, write};
-use crate::admin_client::{AdminClient, url};
+use super::operator::Operator;
+use crate::admin_client::{AdminClient, Missing, url};
 use crate::config::Config;
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 
@@ -59,6 +60,8 @@ pub(super) struct DemoPool {
     network: Process,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
+    /// `None` until the cluster serves.
+    operator: Option<Operator>,
     http: reqwest::Client,
 }
 
@@ -73,7 +76,9 @@ struct DemoNode {
 
 /// What a node's API says at one moment.
 pub(super) struct Scene {
-    pub(super) api: String,
+    /// Of the node that was asked.
+    pub(super) addresses: NodeAddresses,
+    pub(super) operator: Option<Operator>,
     pub(super) stratum: Vec<String>,
     pub(super) pool: At<PoolAndNode>,
     pub(super) nodes: Nodes,
@@ -109,6 +114,7 @@ impl DemoPool {
             network,
             nodes: BTreeMap::new(),
             miners: Vec::new(),
+            operator: None,
             http: http.context("make a client")?,
         };
         for id in NODES {
@@ -120,6 +126,7 @@ impl DemoPool {
             pool.wait_until_serving(id).await?;
         }
         pool.write_process_ids()?;
+        pool.operator = Some(pool.find_operator().await?);
         pool.start_miners(args.load)?;
         Ok(pool)
     }
@@ -139,11 +146,28 @@ impl DemoPool {
         })
     }
 
+    fn client(&self) -> anyhow::Result<AdminClient> {
+        let file = self.layout.config(NODES[0]);
+        AdminClient::new(&Config::load(&file, [])?, &file)
+    }
+
+    async fn find_operator(&self) -> anyhow::Result<Operator> {
+        let (client, file) = (self.client()?, self.layout.operator_file());
+        let deadline = Instant::now() + START_DEADLINE;
+        loop {
+            match Operator::of(&client, &file).await {
+                // The nodes may be electing a leader.
+                Err(error) if error.is::<Missing>() && Instant::now() < deadline => {
+                    tokio::time::sleep(Duration::from_millis(500)).await;
+                }
+                found => return found.context("make the owner of the panel"),
+            }
+        }
+    }
+
     /// Makes the three nodes one cluster; what is done already is done.
     async fn form_cluster(&self, ports: &[NodePorts]) -> anyhow::Result<()> {
-        let file = self.layout.config(NODES[0]);
-        let config = Config::load(&file, [])?;
-        let client = AdminClient::new(&config, &file)?;
+        let client = self.client()?;
         let members = client.get(paths::CLUSTER).await?.nodes;
         if members.len() == NODES.len() {
             return Ok(());
@@ -283,8 +307,7 @@ impl DemoPool {
     /// What the first node that answers says.
     pub(super) async fn scene(&self) -> anyhow::Result<Option<Scene>> {
         for node in self.nodes.values().filter(|node| node.process.is_some()) {
-            let api = format!("http://{}", node.addresses.api);
-            match self.scene_of(api).await {
+            match self.scene_of(&node.addresses).await {
                 Ok(scene) => return Ok(Some(scene)),
                 Err(error) if error.is::<reqwest::Error>() => {}
                 Err(error) => return Err(error),
@@ -293,7 +316,8 @@ impl DemoPool {
         Ok(None)
     }
 
-    async fn scene_of(&self, api: String) -> anyhow::Result<Scene> {
+    async fn scene_of(&self, addresses: &NodeAddresses) -> anyhow::Result<Scene> {
+        let api = format!("http://{}", addresses.api);
         let mut miners: Vec<(String, Option<MinerDetail>)> = Vec::new();
         for (name, address, _) in MINERS {
             if miners.iter().any(|(known, _)| known == name) {
@@ -312,7 +336,8 @@ impl DemoPool {
             miners,
             blocks: blocks.value.items,
             payouts: payouts.value.items,
-            api,
+            addresses: addresses.clone(),
+            operator: self.operator.clone(),
         })
     }
 

@@ -50,6 +50,9 @@ impl Screen {
     ) -> io::Result<()> {
         let mut text = String::new();
         if self.is_plain {
+            if self.last_summary.is_none() {
+                text = entrances(scene).join("\n") + "\n";
+            }
             for line in story.take_unprinted() {
                 // Writing to a String cannot fail.
                 let _ = writeln!(text, "{:>5} s  {line}", self.start.elapsed().as_secs());
@@ -76,6 +79,27 @@ impl Screen {
     }
 }
 
+/// Where to go with a browser or a miner. Log-ins are at a name, because passkeys take no IP address.
+fn entrances(scene: &Scene) -> Vec<String> {
+    let (api, stratum) = (scene.addresses.api, scene.stratum.join(", "));
+    let mut lines = vec![
+        format!("open http://{api}/ in a browser   miners connect to {stratum}"),
+        format!(
+            "account  http://localhost:{}/account   register, and follow a miner's address",
+            api.port()
+        ),
+    ];
+    if let (Some(panel), Some(operator)) = (scene.addresses.panel, &scene.operator) {
+        lines.push(format!(
+            "panel    http://localhost:{}/panel     name {}, password {}",
+            panel.port(),
+            operator.name,
+            operator.password
+        ));
+    }
+    lines
+}
+
 /// The sums on one line.
 fn summary(scene: &Scene) -> String {
     let PoolAndNode { pool, node, .. } = &scene.pool.value;
@@ -94,15 +118,12 @@ fn summary(scene: &Scene) -> String {
 }
 
 fn full(scene: &Scene, story: &Story, away: &[(u64, u64)], elapsed: Duration) -> String {
-    let mut lines = vec![
-        format!("Raftpool demo, {} s   Ctrl-C ends it", elapsed.as_secs()),
-        format!(
-            "open {}/ in a browser   miners connect to {}",
-            scene.api,
-            scene.stratum.join(", ")
-        ),
-        String::new(),
-    ];
+    let mut lines = vec![format!(
+        "Raftpool demo, {} s   Ctrl-C ends it",
+        elapsed.as_secs()
+    )];
+    lines.extend(entrances(scene));
+    lines.push(String::new());
     lines.extend(pool_lines(&scene.pool));
     lines.push(String::new());
     lines.extend(node_lines(scene, away));

@@ -94,7 +94,13 @@ pub(super) async fn approve(args: &DecideArgs) -> anyhow::Result<()> {
         payout_id,
     };
     client.post(paths::APPROVE, &request).await?;
-    println!("payout {payout_id} is approved and will be signed and sent");
+    let status = client.get(paths::STATUS).await;
+    let status = status.context("your approval is in the books, but not known to be enough")?;
+    let open = status.value.open_payout.map(|payout| payout.summary);
+    match open.is_some_and(|open| open.id == payout_id && open.awaits_approval) {
+        true => println!("payout {payout_id} has your approval, and waits for a second operator's"),
+        false => println!("payout {payout_id} is approved and will be signed and sent"),
+    }
     Ok(())
 }
 

@@ -69,9 +69,19 @@ fn describe_open(status: &Status, now_ms: u64) -> Vec<(&'static str, String)> {
     let mut lines = vec![("open", describe_payout(&open.summary, now_ms))];
     if open.summary.awaits_approval {
         let command = "`raftpool payout approve` or `raftpool payout reject`";
-        lines.push(("  waits", format!("for an operator's approval: {command}")));
+        let whose = match (status.approvals_needed, status.approvals.len()) {
+            (0 | 1, _) => "an operator's approval",
+            (_, 0) => "the approvals of two operators",
+            _ => "a second operator's approval",
+        };
+        lines.push(("  waits", format!("for {whose}: {command}")));
     }
-    if let Some(approval) = &status.approval {
+    let approvals = match status.approvals.is_empty() {
+        // An older node has no list.
+        true => status.approval.as_slice(),
+        false => status.approvals.as_slice(),
+    };
+    for approval in approvals {
         let (author, reason) = (plain(&approval.author), plain(&approval.reason));
         let when = ago(approval.approved_at_ms, now_ms);
         lines.push(("  agreed", format!("approved by {author} {when}: {reason}")));

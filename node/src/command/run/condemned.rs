@@ -45,6 +45,7 @@ pub(super) async fn show(
             peer: None,
             health: Some(address),
             dns: None,
+            panel: None,
         };
         write_addresses(file, &addresses).with_context(|| format!("write {}", file.display()))?;
     }

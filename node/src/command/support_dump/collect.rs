@@ -73,6 +73,9 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     match config {
         Ok(config) => {
             of_node(&mut dump, &config, config_file).await;
+            for (_, file) in config.raw.secret_files() {
+                redaction.remember_file(&Config::text_of(&file).unwrap_or_default());
+            }
             if let Some(Ok(password)) = config.raw.wallet.map(|wallet| wallet.read_password()) {
                 redaction.remember(&password);
             }

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use raftpool_api::ACCOUNT_SECRET_PREFIXES;
 use raftpool_ledger::owners::SESSION_PREFIX;
 use raftpool_ledger::tokens::TOKEN_PREFIX;
 use reqwest::Url;
@@ -23,6 +24,9 @@ pub(super) const REMOVED: &str = "(removed)";
 const SECRET_WORDS: [&str; 4] = ["password", "secret", "token", "passphrase"];
 /// Keys of command lines, whose arguments may be credentials.
 const COMMANDS: [&str; 1] = ["copy_command"];
+/// Keys of the parts of a request to a gateway, into which a credential may be written though it has a
+/// file. Their words are too common to be looked for elsewhere.
+const TEMPLATES: [&str; 2] = ["headers", "body"];
 /// Shorter texts are not looked for elsewhere: they are found in everything.
 const LOOKED_FOR_BYTES_MIN: usize = 4;
 
@@ -98,6 +102,7 @@ impl Redaction {
             return;
         }
         match value {
+            _ if TEMPLATES.contains(&key) => *value = Value::String(REMOVED.to_owned()),
             Value::Table(table) if self.own_tables.contains(key) => {
                 let values = table.iter_mut().map(|(_, value)| value);
                 values.for_each(|value| self.clean(path, key, value));
@@ -152,7 +157,18 @@ impl Redaction {
         self.taken.extend(parts.filter(worth).map(str::to_owned));
     }
 
-    /// Takes what was removed elsewhere, and every miner's token and owner's session, out of a file.
+    /// Has each line of a file with secrets looked for, and what follows its number: that is a key or a
+    /// bot's token, while the number is what an alarm names.
+    pub(super) fn remember_file(&mut self, text: &str) {
+        let secrets = text.lines().map(|line| match line.split_once(':') {
+            Some((number, secret)) if number.parse::<u64>().is_ok() => secret.trim(),
+            _ => line.trim(),
+        });
+        let secrets = secrets.filter(|secret| secret.len() >= LOOKED_FOR_BYTES_MIN);
+        self.taken.extend(secrets.map(str::to_owned));
+    }
+
+    /// Takes what was removed elsewhere, and every token and session, out of a file.
     pub(super) fn scrub(&self, content: &[u8]) -> Vec<u8> {
         // The longest first: another may be a part of it.
         let mut taken: Vec<&String> = self.taken.iter().collect();
@@ -165,7 +181,10 @@ impl Redaction {
             let is_part = |byte: &&u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
             rest.iter().take_while(is_part).count()
         };
-        for prefix in [TOKEN_PREFIX, SESSION_PREFIX] {
+        for prefix in [TOKEN_PREFIX, SESSION_PREFIX]
+            .iter()
+            .chain(&ACCOUNT_SECRET_PREFIXES)
+        {
             content = replace(&content, prefix.as_bytes(), rest_of_token);
         }
         content
@@ -258,6 +277,14 @@ directory = "/var/backups/raftpool"
 copy_command = ["curl", "--user", "backup:hunter10", "--upload-file", "{path}", "ftp://b/"]
 [dns.nodes]
 1 = ["192.0.2.1"]
+[notices.mail]
+password = "hunter11"
+[notices.telegram]
+token_file = "123:hunter12"
+[notices.sms.gateway]
+url = "https://sms.example/send?key=hunter13&to={to}"
+headers = { Authorization = "Bearer hunter14" }
+body = "key=hunter15&text={text}"
 "#;
         let text = text.replace(
             "secrets/wallet-password",
@@ -293,7 +320,21 @@ copy_command = ["curl", "--user", "backup:hunter10", "--upload-file", "{path}", 
         });
         let whole = lines.collect::<Vec<_>>().join("\n");
         let shown = configuration(&whole).unwrap_or_else(|_| panic!("no TOML: {whole}"));
-        assert_eq!(shown.matches(REMOVED).count(), 3, "the arguments: {shown}");
+        assert_eq!(
+            shown.matches(REMOVED).count(),
+            5,
+            "arguments and templates: {shown}"
+        );
+    }
+
+    #[test]
+    fn keys_credentials_and_tokens_of_accounts_are_taken_out_of_a_log() {
+        let mut redaction = Redaction::new();
+        redaction.remember_file("# keys\n40711:00ff00ff\n");
+        redaction.remember_file("hunter:2\r\n");
+        let scrubbed = redaction.scrub(b"key 40711 00ff00ff hunter:2 rpa_x-1 rpl_y");
+        let expected = format!("key 40711 {}", [REMOVED; 4].join(" "));
+        assert_eq!(String::from_utf8_lossy(&scrubbed), expected);
     }
 
     #[test]

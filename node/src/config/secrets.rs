@@ -1,0 +1,63 @@
+//! The files with the keys of the accounts and the credentials of notices. No error quotes from one.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use raftpool_api::typed::trimmed;
+
+use super::ConfigError;
+use super::faults::READABLE_BY_ALL;
+use super::sections::{RawConfig, require};
+use super::text::decode;
+
+/// The text of the file that `key` names.
+pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
+    let shown = file.display();
+    let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
+        key,
+        problem: format!("read {shown}: {error}"),
+    })?;
+    let read = decode(&bytes);
+    let problem = format!("{shown} is not saved as UTF-8");
+    require(!read.has_unreadable, key, problem)?;
+    Ok(read.text)
+}
+
+/// A password or token, without what an editor or a clipboard has put around it.
+pub(crate) fn read_secret(key: &'static str, file: &Path) -> Result<String, ConfigError> {
+    let text = read_text(key, file)?;
+    let secret = trimmed(&text);
+    require(
+        !secret.is_empty() && !secret.contains(char::is_control),
+        key,
+        format!("{} must hold the secret alone, on one line", file.display()),
+    )?;
+    Ok(secret.to_owned())
+}
+
+impl RawConfig {
+    /// Each of these files with the key that names it.
+    pub(crate) fn secret_files(&self) -> Vec<(&'static str, PathBuf)> {
+        let mut copy = self.clone();
+        let files = copy.secret_files_mut().into_iter();
+        files.map(|(key, file)| (key, file.clone())).collect()
+    }
+
+    pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
+        let mut files = self.notices.secret_files_mut();
+        if let Some(accounts) = &mut self.accounts {
+            files.push(("accounts.key_file", &mut accounts.key_file));
+        }
+        files
+    }
+
+    pub(super) fn doubts_about_secret_files(&self) -> impl Iterator<Item = String> {
+        self.secret_files().into_iter().filter_map(|(key, file)| {
+            let mode = file.metadata().ok()?.permissions().mode();
+            let file = file.display();
+            (mode & READABLE_BY_ALL != 0).then(|| {
+                format!("{key}: {file} can be read by every user of this host (`chmod o-r`)")
+            })
+        })
+    }
+}

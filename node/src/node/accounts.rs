@@ -1,0 +1,50 @@
+//! People's accounts on this node: its keys, what the API logs them in with, and their notices.
+
+mod courier;
+pub(super) mod keys;
+mod notifier;
+
+use std::sync::Arc;
+
+use anyhow::Context;
+use prometheus::Registry;
+use raftpool_api::{AccountParts, Accounts};
+use raftpool_notify::Ways;
+use raftpool_secrets::Keyring;
+
+use crate::config::RawConfig;
+use courier::NodeCourier;
+
+pub(super) use notifier::Notifier;
+
+/// What a node with `[accounts]` has, once for API, panel, socket and notices.
+pub(super) struct NodeAccounts {
+    pub(super) api: Accounts,
+    pub(super) keys: Arc<Keyring>,
+    ways: Arc<Ways>,
+    site_url: Option<String>,
+}
+
+impl NodeAccounts {
+    /// Reads keys and credentials; nothing without `[accounts]`.
+    pub(super) fn start(config: &RawConfig, registry: &Registry) -> anyhow::Result<Option<Self>> {
+        let Some(section) = &config.accounts else {
+            return Ok(None);
+        };
+        let (keys, ways) = (Arc::new(section.read_keys()?), Arc::new(config.ways()?));
+        let parts = AccountParts {
+            keys: keys.clone(),
+            site_url: config.site_url(),
+            pool_name: config.public.pool_name.clone(),
+            courier: Arc::new(NodeCourier::new(ways.clone(), &config.notices)),
+            registry: registry.clone(),
+            hashing_nice: section.hashing_nice.into(),
+        };
+        Ok(Some(Self {
+            api: Accounts::start(parts).context("start the accounts")?,
+            keys,
+            ways,
+            site_url: config.site_url(),
+        }))
+    }
+}

@@ -1,0 +1,104 @@
+//! Runs the sending of notices while this node's keys are those of the books, and tells it what only
+//! the program knows.
+
+use std::sync::Arc;
+
+use raftpool_api::ClusterControl;
+use raftpool_api::dto::panel::HealthFinding;
+use raftpool_api::notices::unsubscribe_url;
+use raftpool_api::panel::findings;
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::view::LedgerView;
+use raftpool_notify::{Alarm, Host, Metrics, Service};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use super::NodeAccounts;
+use super::keys::KeyFit;
+use crate::amount::xel;
+use crate::system::{SystemClock, now_ms};
+
+/// What notices are sent with.
+pub(in crate::node) struct Notifier {
+    pub(in crate::node) accounts: NodeAccounts,
+    pub(in crate::node) cluster: Arc<dyn Cluster>,
+    pub(in crate::node) control: Arc<dyn ClusterControl>,
+    pub(in crate::node) metrics: Metrics,
+}
+
+impl Notifier {
+    /// Until `stop`. What is due while the keys do not fit stays in the books, for a leader whose do.
+    pub(in crate::node) async fn run(
+        self,
+        mut fit: watch::Receiver<KeyFit>,
+        stop: CancellationToken,
+    ) {
+        let notifier = Arc::new(self);
+        while comes_to(&mut fit, true, &stop).await {
+            let pause = stop.child_token();
+            let watching = async {
+                comes_to(&mut fit, false, &stop).await;
+                pause.cancel();
+            };
+            tokio::join!(notifier.service().run(pause.clone()), watching);
+        }
+    }
+
+    fn service(self: &Arc<Self>) -> Service {
+        Service {
+            cluster: self.cluster.clone(),
+            clock: Arc::new(SystemClock),
+            ways: self.accounts.ways.clone(),
+            keys: self.accounts.keys.clone(),
+            host: self.clone(),
+            url: self.accounts.site_url.clone(),
+            metrics: self.metrics.clone(),
+        }
+    }
+}
+
+/// Waits until the keys allow sending, or forbid it; `false` when the node stops instead.
+async fn comes_to(
+    fit: &mut watch::Receiver<KeyFit>,
+    may_send: bool,
+    stop: &CancellationToken,
+) -> bool {
+    let waiting = async { fit.wait_for(|fit| fit.may_send == may_send).await.is_ok() };
+    let has_come = stop.run_until_cancelled(waiting).await == Some(true);
+    // The last value stays when nobody looks at the keys any more.
+    has_come && fit.has_changed().is_ok()
+}
+
+impl Host for Notifier {
+    fn alarms(&self) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+        Box::pin(async {
+            let status = self.control.status().await;
+            let paused = read(&*self.cluster, |state| {
+                LedgerView::new(state).payouts_paused()
+            });
+            let found = findings(&status, paused.ok()?.as_deref(), now_ms());
+            Some(found.into_iter().map(alarm).collect())
+        })
+    }
+
+    fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
+        let NodeAccounts { keys, site_url, .. } = &self.accounts;
+        Some(unsubscribe_url(keys, site_url.as_deref()?, user, contact))
+    }
+
+    fn amount(&self, atomic: u64) -> String {
+        let exact = xel(atomic);
+        format!("{} XEL", exact.trim_end_matches('0').trim_end_matches('.'))
+    }
+}
+
+fn alarm(finding: HealthFinding) -> Alarm {
+    Alarm {
+        key: finding.key,
+        text: match finding.node_id {
+            Some(id) => format!("node {id}: {}", finding.summary),
+            None => finding.summary,
+        },
+    }
+}

@@ -1,0 +1,151 @@
+//! From what the members say of themselves to what operators are told of them.
+
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::cluster::{ClusterNode, Endpoint, Health, PublicFacts};
+use raftpool_api::dto::names::{DrainPhaseName, SchemeName};
+use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
+use raftpool_raft::{Member, NodeStatus};
+
+use crate::node::facts::LAG_MAX;
+
+/// A member, with as much as it has said.
+pub(super) fn describe(
+    member: Member,
+    status: Result<NodeStatus, String>,
+    report: Result<NodeReport, String>,
+    compared_index: Option<u64>,
+) -> ClusterNode {
+    let mut node = ClusterNode {
+        id: member.node_id,
+        address: member.address,
+        reachable: status.is_ok(),
+        serving: false,
+        version: None,
+        command_version: None,
+        role: "unreachable".into(),
+        is_voter: member.is_voter,
+        term: None,
+        applied_index: None,
+        lag: member.lag,
+        round_trip_ms: None,
+        digest: None,
+        digest_index: None,
+        database_bytes: None,
+        daemon_height: None,
+        connections: None,
+        shares_per_second: None,
+        hashrate: None,
+        payout_status: None,
+        api: None,
+        started_at_ms: None,
+        drain_phase: None,
+        public: None,
+        vitals: None,
+        errors: Vec::new(),
+    };
+    match status {
+        Ok(status) => {
+            let mut checkpoints = status.checkpoints.iter();
+            let compared = checkpoints.find(|known| Some(known.index) == compared_index);
+            node.digest = compared.map(|known| hex::encode(&known.digest[..4]));
+            node.digest_index = compared.map(|known| known.index);
+            node.command_version = Some(status.command_version);
+            node.role = status.role.into();
+            node.term = Some(status.term);
+            node.applied_index = Some(status.applied_index);
+        }
+        Err(reason) => {
+            node.errors.push(reason);
+            return node;
+        }
+    }
+    match report {
+        Ok(report) => add_report(&mut node, report),
+        Err(reason) => node.errors.push(reason),
+    }
+    node
+}
+
+fn add_report(node: &mut ClusterNode, report: NodeReport) {
+    let thousandths = report.shares_per_second_thousandths;
+    node.version = Some(report.version);
+    node.serving = report.serving;
+    node.database_bytes = Some(report.database_bytes);
+    node.daemon_height = report
+        .daemons
+        .iter()
+        .filter_map(|daemon| daemon.height)
+        .max();
+    node.connections = Some(report.connections);
+    node.shares_per_second = Some(format!(
+        "{}.{:03}",
+        thousandths / 1_000,
+        thousandths % 1_000
+    ));
+    node.hashrate = Some(Decimal::from(report.work_per_second_hashes));
+    node.payout_status = Some(report.payout_status).filter(|status| !status.is_empty());
+    node.api = Some(report.api_address).filter(|address| !address.is_empty());
+    node.started_at_ms = Some(report.started_at_ms);
+    let drain_phase = Some(report.drain_phase).filter(|phase| !phase.is_empty());
+    node.drain_phase = drain_phase.map(DrainPhaseName::from);
+    node.public = report.public.map(public_facts);
+    // An older program has none.
+    node.vitals = serde_json::from_str(&report.vitals_json).ok();
+    if !report.serving {
+        node.errors.push(report.waiting_reason);
+    }
+    node.errors.extend(report.errors);
+}
+
+fn public_facts(public: PublicReport) -> PublicFacts {
+    let given = |text: String| Some(text).filter(|text| !text.is_empty());
+    let endpoint = |endpoint: MinerEndpoint| {
+        Some(Endpoint {
+            protocol: endpoint.protocol.into(),
+            host: given(endpoint.host),
+            // A port that is none is of a program that this one does not understand.
+            port: u16::try_from(endpoint.port).ok()?,
+            encryption: endpoint.encryption.into(),
+            starting_difficulty: endpoint.starting_difficulty.into(),
+            default_scheme: given(endpoint.default_scheme).map(SchemeName::from),
+        })
+    };
+    PublicFacts {
+        name: given(public.name),
+        region: given(public.region),
+        api_url: given(public.api_url),
+        endpoints: public.endpoints.into_iter().filter_map(endpoint).collect(),
+    }
+}
+
+/// How a cluster of these nodes is, and what is wrong with it.
+pub(super) fn diagnose(nodes: &[ClusterNode], leader_id: Option<u64>) -> (Health, Vec<String>) {
+    let voters = nodes.iter().filter(|node| node.is_voter);
+    let (reachable, voters) = voters.fold((0, 0), |(reachable, all), node| {
+        (reachable + usize::from(node.reachable), all + 1)
+    });
+    let mut problems = Vec::new();
+    if leader_id.is_none() {
+        problems.push("no leader is known".to_owned());
+    }
+    if reachable * 2 <= voters {
+        problems.push(format!("only {reachable} of {voters} voters answer"));
+    }
+    let has_quorum = problems.is_empty();
+    if voters == 2 {
+        problems.push("two voters: the loss of either one stops the cluster".to_owned());
+    }
+    for node in nodes {
+        let id = node.id;
+        let lag = node.lag.filter(|lag| *lag > LAG_MAX);
+        problems.extend(lag.map(|lag| format!("node {id}: {lag} entries behind")));
+        let errors = node.errors.iter();
+        problems.extend(errors.map(|error| format!("node {id}: {error}")));
+    }
+    let health = match (has_quorum, problems.is_empty()) {
+        (false, _) => Health::NoQuorum,
+        (true, true) => Health::Healthy,
+        (true, false) => Health::Degraded,
+    };
+    (health, problems)
+}
