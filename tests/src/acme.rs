@@ -77,18 +77,7 @@ impl Authority {
             Some(dns) => dns,
             None => {
                 let dns = free_address()?;
-                let management = free_address()?.to_string();
-                let options = [
-                    ("-dns01", dns.to_string()),
-                    ("-management", management),
-                    ("-defaultIPv4", "127.0.0.1".to_owned()),
-                    ("-defaultIPv6", String::new()),
-                    ("-http01", String::new()),
-                    ("-https01", String::new()),
-                    ("-tlsalpn01", String::new()),
-                ];
-                let options = options.map(|(name, value)| [name.to_owned(), value]);
-                children.push(run("pebble-challtestsrv", options.as_flattened())?);
+                children.push(run("pebble-challtestsrv", &name_server_arguments(dns)?)?);
                 dns
             }
         };
@@ -148,4 +137,20 @@ async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
             tokio::io::copy_bidirectional(&mut from, &mut to).await
         });
     }
+}
+
+/// A name server alone, for which every name is on this machine.
+fn name_server_arguments(dns: SocketAddr) -> Result<Vec<String>> {
+    let management = free_address()?.to_string();
+    let options = [
+        ("-dns01", dns.to_string()),
+        ("-management", management),
+        ("-defaultIPv4", "127.0.0.1".to_owned()),
+        ("-defaultIPv6", String::new()),
+        ("-http01", String::new()),
+        ("-https01", String::new()),
+        ("-tlsalpn01", String::new()),
+    ];
+    let options = options.map(|(name, value)| [name.to_owned(), value]);
+    Ok(options.concat())
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use raftpool::process::DevnetAddresses;
 
+use crate::account::KEY_FILE;
 use crate::hosts::Hosts;
 use crate::processes::PoolOptions;
 
@@ -39,6 +40,7 @@ pub struct MemberSettings {
 pub fn alone(options: &PoolOptions, network: &DevnetAddresses, password_file: &Path) -> String {
     let node = format!("data_directory = \"data\"\n{DRAINING}");
     common(options, network, password_file, None).replace(NODE, &node)
+        + &further(options, password_file)
 }
 
 /// The file of a member of a cluster, with its certificates beside it.
@@ -77,6 +79,23 @@ log_entries_kept = {kept}
     common(options, network, password_file, settings.ip()).replace(NODE, &node)
         + &cluster
         + &dns(options, settings)
+        + &further(options, password_file)
+}
+
+/// The sections of accounts and panel.
+pub fn accounts(key_file: &Path) -> String {
+    // Hashing stands back for nothing, or a log-in would wait for all other tests.
+    format!(
+        "[accounts]\nkey_file = {key_file:?}\nurl = \"https://pool.example\"\nhashing_nice = 0\n\
+         [panel]\nlisten = \"127.0.0.1:0\"\n"
+    )
+}
+
+fn further(options: &PoolOptions, password_file: &Path) -> String {
+    match options.has_accounts {
+        true => accounts(&password_file.with_file_name(KEY_FILE)) + &options.sections,
+        false => options.sections.clone(),
+    }
 }
 
 /// Short enough for a test, long enough to be seen.

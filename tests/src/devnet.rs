@@ -29,6 +29,9 @@ impl SimulatedNetwork {
         if options.has_tls {
             crate::tls::write_certificate(directory)?;
         }
+        if options.has_accounts {
+            crate::account::make_key(directory)?;
+        }
         let arguments = strings(&[
             "devnet",
             &format!("--host={}", options.network_host),

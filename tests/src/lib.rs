@@ -22,6 +22,8 @@ pub mod miner;
 
 pub mod owner;
 
+pub mod account;
+
 pub mod loadgen;
 
 pub mod tls;

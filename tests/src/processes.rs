@@ -58,6 +58,10 @@ pub struct PoolOptions {
     pub has_dns: bool,
     /// Most connections of miners, in all as well as from one address.
     pub connections_max: usize,
+    /// Nodes have accounts and a panel, and one key file: see [`crate::account`].
+    pub has_accounts: bool,
+    /// Further sections of every node's configuration.
+    pub sections: String,
 }
 
 impl Default for PoolOptions {
@@ -79,6 +83,8 @@ impl Default for PoolOptions {
             has_tls: false,
             has_dns: false,
             connections_max: 1_000,
+            has_accounts: false,
+            sections: String::new(),
         }
     }
 }

@@ -4,13 +4,15 @@
 //! `ops/setup/test-tools.sh` installs it. The cases are drawn from a seed that is printed;
 //! `RAFTPOOL_TEST_SEED` repeats a run, `RAFTPOOL_TEST_CASES` sets how many there are for each path.
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::account::Visitor;
 use raftpool_tests::environment::number;
 use raftpool_tests::owner::Owner;
-use raftpool_tests::processes::{MINERS, Pool, tail};
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions, tail};
 use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -19,10 +21,12 @@ use sha2::{Digest, Sha256};
 const SEED: u64 = 20_260_601;
 /// Cases that are made up for each path, beside those that walk along the bounds of its parameters.
 const CASES: u64 = 12;
+/// The name of the cookie over plain HTTP.
+const PLAIN_COOKIE: &str = "raftpool";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()> {
-    let pool = Pool::start(hashing_options()).await?;
+    let pool = Pool::start(options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let paid = find_block(&pool).await?;
     mine_until_quiet(&pool).await?;
@@ -30,6 +34,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
     let api = pool.node.addresses().context("the node's addresses")?.api;
     let owner = Owner::with_work(pool.stratum(), 7).await?;
     let session = owner.session(api).await?;
+    let account = Account::following(api, MINERS[0]).await?;
 
     let mut document = pool.api("/api/v1/openapi.json").await?;
     let payouts = pool.api("/api/v1/payouts").await?;
@@ -38,15 +43,19 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         "address" => vec![json!(owner.address), json!(MINERS[0])],
         "worker" => vec![json!("rig"), json!("finder")],
         "hash" => vec![json!(paid), json!(maturing)],
-        "id" => vec![json!(payout)],
+        "id" => vec![json!(payout), account.group.clone()],
         // What this node has, so that it need not wait for more.
         "min_index" => vec![json!(1)],
         _ => Vec::new(),
     });
+    document["components"]["securitySchemes"]["cookie"]["name"] = json!(PLAIN_COOKIE);
     let file = pool.directory().join("openapi.json");
     std::fs::write(&file, document.to_string())?;
     let settings = pool.directory().join("schemathesis.toml");
-    std::fs::write(&settings, SETTINGS.replace("SESSION", &session))?;
+    std::fs::write(
+        &settings,
+        SETTINGS.replace("SESSION", &session) + &account.settings,
+    )?;
 
     let seed = number("RAFTPOOL_TEST_SEED", SEED)?;
     println!("RAFTPOOL_TEST_SEED={seed}");
@@ -80,17 +89,54 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
     Ok(())
 }
 
+/// No way of sending is on, so that nothing goes to a receiver that was made up.
+fn options() -> PoolOptions {
+    PoolOptions {
+        has_accounts: true,
+        sections: "[notices]\nwebhooks = false\n".into(),
+        ..hashing_options()
+    }
+}
+
+/// An account with something in it.
+struct Account {
+    group: Value,
+    /// How schemathesis gets in.
+    settings: String,
+}
+
+impl Account {
+    async fn following(api: SocketAddr, address: &str) -> Result<Self> {
+        let mut visitor = Visitor::register(api, "miner").await?;
+        let path = format!("/addresses/{address}");
+        visitor.send("PUT", &path, Value::Null).await?.expect(204)?;
+        let group = json!({"name": "hall", "prefixes": [{"text": "fi"}]});
+        let group = visitor.send("POST", "/groups", group).await?.expect(201)?;
+        let made = visitor.send("POST", "/tokens", json!({"label": "contract"}));
+        let token = &made.await?.expect(201)?["secret"];
+        let (_, cookie) = visitor.cookie.split_once('=').context("a cookie")?;
+        Ok(Self {
+            group: group["id"].clone(),
+            settings: format!(
+                "[auth.openapi.account]\nbearer = {token}\n[auth.openapi.cookie]\napi_key = {cookie:?}\n"
+            ),
+        })
+    }
+}
+
 /// How it is run.
 ///
 /// Streams of events do not end, and have tests of their own, as has the end of a session: it would
 /// lock the rest of the run out. An index that has not come is answered with 503 after a second, so
 /// nothing is asked of the future. And four paths may refuse with 400 what their schemas let pass: a
 /// text nobody was given to sign, labels of more than a line, parameters of the journal that exclude
-/// each other, and 1.0 for 1.
+/// each other, and 1.0 for 1. So may the changes of an account, whose passwords, codes, zones and
+/// receivers no schema describes.
 const SETTINGS: &str = r#"
 workers = 1
 request-timeout = 10
 continue-on-failure = true
+headers = { Sec-Fetch-Site = "same-origin" }
 
 [parameters]
 "query.min_index" = 1
@@ -129,6 +175,15 @@ expected-statuses = [200, 400, 401, 404, 409]
 include-name = "GET /api/v1/journal"
 [operations.checks.positive_data_acceptance]
 expected-statuses = ["2xx", 400]
+
+[[operations]]
+include-name-regex = "^DELETE /api/v1/account(/session|/tokens/.*|/sessions/.*)?$"
+enabled = false
+
+[[operations]]
+include-name-regex = "^(POST|PUT|PATCH) /api/v1/account"
+[operations.checks.positive_data_acceptance]
+expected-statuses = ["2xx", 400, 401, 403, 404, 409, 429]
 "#;
 
 /// Adds to each parameter of a document what there really is, so that requests find something.

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::account::{PASSWORD, Visitor};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
 
 /// Words of the pages that everybody begins with.
@@ -195,6 +196,10 @@ fn written(metrics: &Metrics) -> String {
 async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Result<()> {
     let options = ClusterOptions {
         nodes: 1,
+        pool: PoolOptions {
+            has_accounts: true,
+            ..PoolOptions::default()
+        },
         ..ClusterOptions::default()
     };
     let pool = ClusterPool::start(options).await?;
@@ -207,6 +212,8 @@ async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Resul
         miner.read_answers().await?;
     }
     process.api("/api/v1/pool").await?;
+    let api = process.addresses().context("no API")?.api;
+    Visitor::new(api).log_in("nobody", PASSWORD).await?;
     let seen = wait::until("shares are counted", DEADLINE, || async {
         let seen = exported(&process.metrics().await?);
         Ok(seen

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
+use raftpool_tests::account::{KEY_FILE, PASSWORD, Visitor, make_key};
 use raftpool_tests::chaos::{Habit, Load, LoadOptions, Tally};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::holds;
@@ -15,7 +16,7 @@ use raftpool_tests::processes::{DEADLINE, MINERS, executable};
 use raftpool_tests::upgrade::{
     JobWatch, Longest, is_previous_out_of_reach, previous_program, run_script, script,
 };
-use raftpool_tests::wait;
+use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
 /// What the previous release knows; see `tests/previous-release`.
@@ -327,6 +328,56 @@ async fn nodes_of_both_releases_work_under_either_ones_lead_and_a_node_can_go_ba
     scene.is_mined().await?;
     scene.nothing_is_lost().await?;
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
+    if is_previous_out_of_reach()? {
+        return Ok(());
+    }
+    let pool = ClusterPool::start(ClusterOptions {
+        program: Some(previous_program()?),
+        is_plain: true,
+        ..ClusterOptions::default()
+    })
+    .await?;
+    make_key(pool.root())?;
+    let sections = configuration::accounts(&pool.root().join(KEY_FILE));
+    let mut apis = Vec::new();
+    for member in pool.members() {
+        let (node, file) = (&member.process, member.process.config_file());
+        std::fs::write(&file, std::fs::read_to_string(&file)? + &sections)?;
+        run_with(&pool, &member, &executable()?).await?;
+        // What only a leader proposes must wait as well.
+        pool.insist(&["transfer"], &[&member.id.to_string()])
+            .await?;
+        let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
+        let body = json!({"name": "miner", "password": PASSWORD});
+        visitor
+            .send("POST", "", body)
+            .await?
+            .is_refused("not_finalized")?;
+        holds(&node.refusal(&["account", "create"], &["boss"])?, "finaliz")?;
+        let refused = node.apply("payout_two_approvals = true").err();
+        holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
+        apis.push(visitor.node);
+    }
+    pool.insist(&["finalize"], &[]).await?;
+    for api in &apis {
+        wait::until("the node has heard of it", DEADLINE, || async {
+            let service = Visitor::new(*api).get("/service").await?.expect(200)?;
+            Ok((service["state"] == "on").then_some(()))
+        })
+        .await?;
+    }
+    let visitor = Visitor::register(apis[0], "miner").await?;
+    for api in apis {
+        visitor.at(api).get("").await?.expect(200)?;
+    }
+    pool.member(1)?
+        .process
+        .tell(&["pool", "apply"], &["--yes"])?;
+    pool.wait_healthy(HEALING_DEADLINE).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,0 +1,109 @@
+//! What accounts cost one node: honest miners' shares beside a storm of log-ins against without one, and
+//! the time of a log-in and of an account's pages in full books beside a miner's public page. Prints
+//! numbers.
+//!
+//! `RAFTPOOL_BENCH_ACCOUNTS` (100,000; 0 leaves the pages out), `RAFTPOOL_BENCH_WORKERS` (1,000,000) and
+//! `RAFTPOOL_BENCH_ROUNDS` (5, of the storm; 0 leaves it out) set how much there is of each.
+
+mod books;
+mod storm;
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::account::{PASSWORD, Visitor};
+use raftpool_tests::environment::number;
+use raftpool_tests::processes::{Pool, PoolOptions};
+use serde_json::Value;
+
+use books::{GROUP, WORKERS_EACH, address, name, session};
+
+/// Requests for each page.
+const VISITS: u64 = 200;
+/// Fewer than a network may try at once.
+const LOG_INS: u64 = 25;
+
+#[tokio::main]
+async fn main() -> Result<()> {
+    let accounts = number("RAFTPOOL_BENCH_ACCOUNTS", 100_000)?;
+    let farms = number("RAFTPOOL_BENCH_WORKERS", 1_000_000)?.div_ceil(WORKERS_EACH);
+    let rounds = number("RAFTPOOL_BENCH_ROUNDS", 5)?;
+    if rounds > 0 {
+        storm::measure(rounds).await?;
+    }
+    if accounts > 0 {
+        measure_pages(accounts, farms.clamp(1, accounts)).await?;
+    }
+    Ok(())
+}
+
+async fn measure_pages(accounts: u64, farms: u64) -> Result<()> {
+    let pool = Pool::start(PoolOptions {
+        has_accounts: true,
+        ..PoolOptions::default()
+    })
+    .await?;
+    ensure!(pool.node.stop().await, "the node did not stop");
+    books::fill(pool.directory(), accounts, farms).await?;
+    pool.node.start(&[]).await?;
+    let mut visitor = Visitor::new(pool.node.addresses().context("its addresses")?.api);
+    println!("one visitor at a time, each of another account, the pages in turn");
+    println!("{:<40}{:>9}{:>9}", "", "p50 ms", "p99 ms");
+    let mut took = Vec::new();
+    for visit in 0..LOG_INS {
+        let (began, name) = (Instant::now(), name(1 + visit * accounts / LOG_INS));
+        visitor.log_in(&name, PASSWORD).await?.expect(201)?;
+        took.push(began.elapsed());
+    }
+    print("log-in", took);
+    let cookie = visitor
+        .cookie
+        .split_once('=')
+        .context("a cookie")?
+        .0
+        .to_owned();
+    let pages = [
+        "account".into(),
+        "account/groups".into(),
+        format!("account/workers?group={GROUP}"),
+        format!("account/groups/{GROUP}/series"),
+        format!("account/groups/{GROUP}/earnings"),
+        "miners/ADDRESS".into(),
+        "miners/ADDRESS/workers".into(),
+    ];
+    let mut took = vec![Vec::new(); pages.len()];
+    for visit in 0..VISITS {
+        for (place, (page, took)) in (0..).zip(pages.iter().zip(&mut took)) {
+            // Another one for each page, so that none warms the cache for the next.
+            let farm = 1 + (visit * farms / VISITS + 5 * place) % farms;
+            visitor.cookie = format!("{cookie}={}", session(farm));
+            let path = format!("/api/v1/{}", page.replace("ADDRESS", &address(farm)));
+            let began = Instant::now();
+            visitor
+                .ask_once("GET", &path, &Value::Null)
+                .await?
+                .expect(200)?;
+            took.push(began.elapsed());
+        }
+    }
+    let groups = visitor.get("/groups").await?.expect(200)?;
+    ensure!(
+        groups["items"][0]["figures"]["shares"] == WORKERS_EACH,
+        "{groups}"
+    );
+    pages
+        .iter()
+        .zip(took)
+        .for_each(|(page, took)| print(page, took));
+    println!(
+        "the node has {} MB",
+        pool.node.resident_bytes().await? / 1_000_000
+    );
+    Ok(())
+}
+
+fn print(what: &str, mut took: Vec<Duration>) {
+    took.sort();
+    let at = |percent: usize| 1_000.0 * took[took.len() * percent / 100].as_secs_f64();
+    println!("{what:<40}{:>9.1}{:>9.1}", at(50), at(99));
+}

@@ -1,0 +1,107 @@
+//! A mail server that others wrote (aiosmtpd), on loopback, with STARTTLS and a log-in.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::account::Visitor;
+use raftpool_tests::processes::DEADLINE;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use tokio::io::{AsyncBufReadExt, BufReader, Lines};
+use tokio::process::{Child, ChildStdout, Command};
+use tokio::time::timeout;
+
+use crate::scene::text;
+
+const SCRIPT: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../node/notify/tests/notify/smtp_server.py"
+);
+/// The one password that the server takes.
+pub const RELAY_PASSWORD: &str = "relay-password";
+/// An alarm is told when it has stood for a minute, and a new leader begins to count anew.
+const MAIL_DEADLINE: Duration = Duration::from_secs(240);
+
+pub struct MailServer {
+    _process: Child,
+    lines: Lines<BufReader<ChildStdout>>,
+    port: u16,
+    /// What has arrived and was not waited for yet.
+    unread: Vec<Value>,
+    pub directory: TempDir,
+}
+
+impl MailServer {
+    pub async fn start() -> Result<Self> {
+        let directory = tempfile::tempdir()?;
+        let at = |name: &str| directory.path().join(name);
+        let key = rcgen::KeyPair::generate()?;
+        let certificate = rcgen::CertificateParams::new(["127.0.0.1".to_owned()])?;
+        std::fs::write(at("mail.crt"), certificate.self_signed(&key)?.pem())?;
+        std::fs::write(at("mail.key"), key.serialize_pem())?;
+        std::fs::write(at("password"), format!("{RELAY_PASSWORD}\r\n"))?;
+        let mut process = Command::new("/usr/bin/python3")
+            .args([SCRIPT, "starttls"])
+            .args([at("mail.crt"), at("mail.key")])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()?;
+        let mut lines = BufReader::new(process.stdout.take().context("no output")?).lines();
+        let port = timeout(DEADLINE, lines.next_line()).await??;
+        let port = port.context("the mail server has ended; `make test-tools` installs it")?;
+        Ok(Self {
+            _process: process,
+            lines,
+            port: port.parse()?,
+            unread: Vec::new(),
+            directory,
+        })
+    }
+
+    /// What leads a node here, and nowhere else.
+    pub fn sections(&self) -> String {
+        let (directory, port) = (self.directory.path().display(), self.port);
+        format!(
+            r#"[notices]
+webhooks = false
+trust = "{directory}/mail.crt"
+[notices.mail]
+host = "127.0.0.1"
+port = {port}
+from = "Pool <pool@pool.example>"
+username = "relay-user"
+password_file = "{directory}/password"
+"#
+        )
+    }
+
+    /// Waits for a mail to this receiver that has these words anywhere in it.
+    pub async fn mail(&mut self, to: &str, words: &str) -> Result<Value> {
+        loop {
+            let is_it = |mail: &Value| mail["to"] == to && mail.to_string().contains(words);
+            if let Some(place) = self.unread.iter().position(is_it) {
+                return Ok(self.unread.remove(place));
+            }
+            let line = timeout(MAIL_DEADLINE, self.lines.next_line()).await;
+            let line =
+                line.with_context(|| format!("no `{words}` to {to} in {:#?}", self.unread))??;
+            self.unread.push(serde_json::from_str(
+                &line.context("the server has ended")?,
+            )?);
+        }
+    }
+
+    /// Adds a mailbox to an account, and types the code that arrives there.
+    pub async fn confirm(&mut self, visitor: &mut Visitor, to: &str) -> Result<()> {
+        let added = visitor.send("POST", "/contacts", json!({"way": "mail", "to": to}));
+        let added = added.await?.expect(201)?;
+        ensure!(added["sending"]["result"] == "sent", "{added}");
+        let letter = text(&self.mail(to, "").await?["text"])?;
+        let code = letter.split_whitespace().next().context("no code")?;
+        let path = format!("/contacts/{}/confirmation", added["id"]);
+        let confirmed = visitor.send("PUT", &path, json!({"code": code})).await?;
+        confirmed.expect(204).map(drop)
+    }
+}

@@ -1,0 +1,76 @@
+//! Pools with accounts, and the steps that several tests take.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use raftpool::system::now_ms;
+use raftpool_secrets::totp;
+use raftpool_tests::account::Visitor;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::PoolOptions;
+use raftpool_tests::story::hashing_options;
+use serde_json::{Value, json};
+
+pub fn options(sections: String) -> PoolOptions {
+    PoolOptions {
+        has_accounts: true,
+        sections,
+        ..hashing_options()
+    }
+}
+
+pub async fn three_nodes(sections: String) -> Result<Arc<ClusterPool>> {
+    ClusterPool::start(ClusterOptions {
+        pool: options(sections),
+        // Only the test is to change the leader, also on a busy machine.
+        election_timeout_ms: 1_500,
+        ..ClusterOptions::default()
+    })
+    .await
+}
+
+pub fn api(node: &NodeProcess) -> Result<SocketAddr> {
+    Ok(node.addresses().context("the node does not run")?.api)
+}
+
+pub fn panel(node: &NodeProcess) -> Result<SocketAddr> {
+    node.addresses()
+        .and_then(|all| all.panel)
+        .context("no panel")
+}
+
+pub fn text(value: &Value) -> Result<String> {
+    Ok(value
+        .as_str()
+        .with_context(|| format!("{value} is no text"))?
+        .to_owned())
+}
+
+/// An authenticator app that an account has set up.
+pub struct App {
+    pub shown: String,
+    pub secret: Vec<u8>,
+    pub recovery_codes: Vec<String>,
+}
+
+impl App {
+    pub async fn set_up(visitor: &mut Visitor) -> Result<Self> {
+        let offer = visitor.send("POST", "/totp", Value::Null).await?;
+        let shown = text(&offer.expect(200)?["secret"])?;
+        let secret = totp::secret_of(&shown).context("no base32")?;
+        let body = json!({"secret": shown, "code": totp::code(&secret, totp::step_at(now_ms()))});
+        let mut set = visitor.send("PUT", "/totp", body).await?.expect(201)?;
+        Ok(Self {
+            shown,
+            secret,
+            recovery_codes: serde_json::from_value(set["recovery_codes"].take())?,
+        })
+    }
+
+    /// The code of the next step: setting up has not used it, and it is good for a minute at least.
+    pub fn next_code(&self) -> String {
+        totp::code(&self.secret, totp::step_at(now_ms()) + 1)
+    }
+}

@@ -1,0 +1,210 @@
+//! What people and operators entrust to a pool is in nothing that its nodes write.
+
+use std::io::Read;
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use flate2::read::GzDecoder;
+use raftpool_ledger::state::Direction;
+use raftpool_ledger::{StateError, StateRead};
+use raftpool_store::{StillBooks, list_backups, verify_backup};
+use raftpool_tests::account::{KEY_FILE, PASSWORD, Visitor};
+use raftpool_tests::cluster::Member;
+use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::story::{Through, find_block, mine_until_quiet};
+use raftpool_tests::wait;
+use serde_json::{Value, json};
+
+use crate::mail::{MailServer, RELAY_PASSWORD};
+use crate::scene::{App, api, panel, text, three_nodes};
+
+const NAME: &str = "in-plain-sight";
+const MAILBOX: &str = "hidden.mailbox@mail.example";
+/// The server refuses it, and quotes it in its answer.
+const REFUSED_MAILBOX: &str = "nobody.hidden@mail.example";
+const WRONG_PASSWORD: &str = "the password of another site";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_support_archive()
+-> Result<()> {
+    let mut server = MailServer::start().await?;
+    let backup = "[backup]\ndirectory = \"backups\"\nafter_payouts = false\n";
+    let pool = three_nodes(server.sections() + backup).await?;
+    let member = pool.member(1)?;
+    let (network, node) = (&pool.network, &member.process);
+    network
+        .control("produce_blocks", json!({"count": 2}))
+        .await?;
+    let mut visitor = Visitor::register(api(node)?, NAME).await?;
+    let mut secrets = entrust(&mut visitor, &mut server, &member).await?;
+    let keys = std::fs::read_to_string(pool.root().join(KEY_FILE))?;
+    let key = keys.trim().rsplit(':').next().context("a key")?;
+    secrets.0.extend([key.into(), hex::decode(key)?]);
+
+    find_block(Through { network, node }).await?;
+    let address = format!("/addresses/{}", MINERS[0]);
+    visitor
+        .send("PUT", &address, Value::Null)
+        .await?
+        .expect(204)?;
+    mine_until_quiet(Through { network, node }).await?;
+    server.mail(MAILBOX, " XEL").await?;
+
+    let own = visitor.get("/export").await?.expect(200)?.to_string();
+    secrets.are_not_in("the account's export", own.as_bytes(), NAME)?;
+    let export = node.tell(&["ledger", "export"], &[])?;
+    secrets.are_not_in("the export", export.as_bytes(), MINERS[0])?;
+    secrets.are_not_in("the archive", &support_archive(&member)?, "relay-user")?;
+    for member in pool.members() {
+        // An account is read only from books that have caught up.
+        visitor
+            .at(api(&member.process)?)
+            .get("")
+            .await?
+            .expect(200)?;
+    }
+    wait::until("a backup is made", DEADLINE, || async {
+        node.tell(&["backup", "create"], &[]).map(Some)
+    })
+    .await?;
+    for member in pool.members() {
+        ensure!(member.process.stop().await, "it did not stop cleanly");
+        let log = member.process.log();
+        secrets.are_not_in("the log", log.as_bytes(), "the node listens")?;
+        secrets.are_not_in("a node's files", &files(member.directory())?, NAME)?;
+        let books = StillBooks::open(&member.data_directory())?.context("no books")?;
+        secrets.are_not_in("the books", &books.read(records)?, NAME)?;
+    }
+    let mut backed_up = Vec::new();
+    for backup in list_backups(&member.directory().join("backups"))? {
+        backed_up.extend(verify_backup(&backup.path, records)?.1);
+    }
+    secrets.are_not_in("the backups", &backed_up, NAME)
+}
+
+/// Gives the pool one secret of each kind, also in ways that fail.
+async fn entrust(
+    visitor: &mut Visitor,
+    server: &mut MailServer,
+    member: &Member,
+) -> Result<Secrets> {
+    let known = [
+        PASSWORD,
+        WRONG_PASSWORD,
+        RELAY_PASSWORD,
+        MAILBOX,
+        REFUSED_MAILBOX,
+    ];
+    let mut texts = Vec::from(known.map(str::to_owned));
+    server.confirm(visitor, MAILBOX).await?;
+    let refused = json!({"way": "mail", "to": REFUSED_MAILBOX});
+    let added = visitor
+        .send("POST", "/contacts", refused)
+        .await?
+        .expect(201)?;
+    ensure!(added["sending"]["result"] == "failed", "{added}");
+    for path in ["/tokens", "/links"] {
+        let made = visitor
+            .send("POST", path, json!({"label": "garage"}))
+            .await?;
+        texts.push(text(&made.expect(201)?["secret"])?);
+    }
+    let app = App::set_up(visitor).await?;
+    let mut other = Visitor::new(visitor.node);
+    other
+        .log_in(NAME, WRONG_PASSWORD)
+        .await?
+        .is_refused("login_wrong")?;
+    let body = json!({"name": NAME, "password": PASSWORD, "code": app.recovery_codes[0]});
+    other.send("POST", "/session", body).await?.expect(201)?;
+    other
+        .send("POST", "/reset-mail", json!({"name": NAME}))
+        .await?
+        .expect(202)?;
+    let letter = text(&server.mail(MAILBOX, "/account/reset#").await?["text"])?;
+    let mut words = letter.split_whitespace();
+    let (_, reset) = words
+        .find_map(|word| word.split_once("/reset#"))
+        .context("no link")?;
+
+    let made = member
+        .process
+        .tell(&["account", "create"], &["boss", "--role", "owner"])?;
+    let mut owner = Visitor::new(panel(&member.process)?);
+    owner.log_in("boss", made.trim()).await?.expect(201)?;
+    for browser in [&*visitor, &other, &owner] {
+        texts.push(browser.cookie.split_once('=').context("a cookie")?.1.into());
+    }
+    texts.extend([reset.into(), made.trim().into(), app.shown]);
+    texts.extend(app.recovery_codes.iter().map(|code| code.replace('-', "")));
+    texts.extend(app.recovery_codes);
+    let texts = texts.into_iter().map(String::into_bytes);
+    Ok(Secrets(texts.chain([app.secret]).collect()))
+}
+
+struct Secrets(Vec<Vec<u8>>);
+
+impl Secrets {
+    /// In any letter case. `control` is no secret and must be there, or the search would prove nothing.
+    fn are_not_in(&self, place: &str, content: &[u8], control: &str) -> Result<()> {
+        // A character for each byte, because texts are searched much faster than bytes.
+        let letters = |bytes: &[u8]| -> String {
+            bytes
+                .iter()
+                .map(|byte| char::from(byte.to_ascii_lowercase()))
+                .collect()
+        };
+        let content = letters(content);
+        ensure!(
+            content.contains(control),
+            "not even `{control}` is in {place}"
+        );
+        for secret in self.0.iter().map(|secret| letters(secret)) {
+            ensure!(!content.contains(&secret), "{secret:?} is in {place}");
+        }
+        Ok(())
+    }
+}
+
+/// All keys and values, which the files of the state hold compressed.
+fn records(state: &dyn StateRead) -> Result<Vec<u8>, StateError> {
+    let mut all = Vec::new();
+    state.scan(
+        &[],
+        &[u8::MAX; 8],
+        Direction::Ascending,
+        &mut |key, value| {
+            all.extend([key, value].concat());
+            ControlFlow::Continue(())
+        },
+    )?;
+    Ok(all)
+}
+
+fn files(directory: &Path) -> Result<Vec<u8>> {
+    let mut all = Vec::new();
+    for entry in std::fs::read_dir(directory)? {
+        let path = entry?.path();
+        if path.is_dir() {
+            all.extend(files(&path)?);
+        } else if path.is_file() {
+            all.extend(std::fs::read(path)?);
+        }
+    }
+    Ok(all)
+}
+
+/// Of a log into which something has written the relay's password after all.
+fn support_archive(member: &Member) -> Result<Vec<u8>> {
+    let directory = tempfile::tempdir()?;
+    let [log, archive] =
+        ["log", "archive"].map(|name| directory.path().join(name).display().to_string());
+    std::fs::write(&log, member.process.log() + RELAY_PASSWORD)?;
+    member
+        .process
+        .tell(&["support-dump"], &["--log", &log, "--output", &archive])?;
+    let mut unpacked = Vec::new();
+    GzDecoder::new(std::fs::File::open(archive)?).read_to_end(&mut unpacked)?;
+    Ok(unpacked)
+}
