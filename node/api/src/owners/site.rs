@@ -15,7 +15,8 @@ const SITE_BYTES_MAX: usize = 64;
 pub(super) fn sites_of(app: &App) -> Vec<String> {
     let urls = app.hub.api_urls();
     let named = urls.iter().map(String::as_str).chain(app.origins.named());
-    let mut sites: Vec<String> = named.filter_map(site_of_url).collect();
+    let of_accounts = app.desk.as_ref().and_then(|desk| desk.accounts.site_url());
+    let mut sites: Vec<String> = named.chain(of_accounts).filter_map(site_of_url).collect();
     sites.sort_unstable();
     sites.dedup();
     sites

@@ -127,7 +127,9 @@ impl TestPool {
     pub async fn with_accounts() -> anyhow::Result<Self> {
         let first = Self::filled().await?;
         first.propose(finalize_version(1))?;
-        let pool = first.beside(keys(), |_| {}, |cluster| cluster).await?;
+        // Some tests read many thousand workers without optimization.
+        let patient = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
+        let pool = first.beside(keys(), patient, |cluster| cluster).await?;
         Ok(Self {
             sequence: first.sequence,
             ..pool

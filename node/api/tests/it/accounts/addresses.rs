@@ -96,6 +96,16 @@ async fn a_signed_text_is_good_once_for_one_account_and_one_purpose() -> Result<
 }
 
 #[tokio::test]
+async fn a_text_names_the_site_of_the_accounts_where_the_page_is_there() -> Result<()> {
+    let (_pool, browser) = begin().await?;
+    let page = browser.with("origin", "https://pool.example");
+    let signed = page.sign("own", NAME, ALICE).await?;
+    let text = signed["text"].as_str().context("a text")?;
+    assert!(text.starts_with("Sign in at pool.example to "), "{text}");
+    page.put(OWNERSHIP, signed).await?.expect(204).map(drop)
+}
+
+#[tokio::test]
 async fn a_wallet_can_sign_the_text_of_the_longest_name_at_the_longest_site() -> Result<()> {
     let site = format!("{}.example", "s".repeat(56));
     let origin = format!("https://{site}");
