@@ -11,6 +11,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .btree_map(["."])
         // Rare and large: every command would be as large as this one.
         .boxed(".raftpool.command.v1.ChangeByOwner.token")
+        .boxed(".raftpool.command.v1.ByOperator.seen_settings")
+        // One answer at a time is in memory.
+        .enum_attribute(
+            ".raftpool.node.v1.NodeResponse.response",
+            "#[allow(clippy::large_enum_variant)]",
+        )
         .compile_fds(files)?;
     println!("cargo:rerun-if-changed=proto");
     Ok(())

@@ -108,6 +108,17 @@ pub enum Change {
         /// Scheme of shares that name none; unspecified: the pool's default.
         scheme: Scheme,
     },
+    /// A user was made or changed.
+    UserManaged(row::UserManaged),
+    /// A worker was banned in the panel.
+    WorkerBanned {
+        /// The miner's address.
+        miner: String,
+        /// The worker's name.
+        worker: String,
+        /// When the ban is over.
+        until_ms: u64,
+    },
     /// A worker's ban was lifted.
     BanLifted {
         /// The miner's address.
@@ -183,6 +194,12 @@ fn read(change: Row) -> Result<Change> {
         Row::TokenRequired(rule) => Change::TokenRequired {
             miner: rule.miner,
             is_required: rule.is_required,
+        },
+        Row::UserManaged(managed) => Change::UserManaged(managed),
+        Row::WorkerBanned(ban) => Change::WorkerBanned {
+            miner: ban.miner,
+            worker: ban.worker,
+            until_ms: ban.until_ms,
         },
         Row::BanLifted(lift) => Change::BanLifted {
             miner: lift.miner,

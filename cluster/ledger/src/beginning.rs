@@ -5,6 +5,8 @@
 //! them. Sessions last half an hour and are ended, all of them: an owner signs once more. Tokens are
 //! left as they are, because taking them away would stop every miner that has done nothing wrong; it
 //! is noted from when they are, so that owners and operators find those they have to look at.
+//! Users lose their sessions, API tokens and links, and notices that wait are dropped: they may have
+//! been sent since.
 
 use std::ops::ControlFlow;
 
@@ -19,7 +21,7 @@ use crate::state::Direction;
 use crate::stop::{ApplyError, Stop};
 use crate::version::known::COMMAND_VERSION;
 use crate::version::raise;
-use crate::{Outcome, key, owners};
+use crate::{Outcome, key, notices, owners, users};
 
 /// When the books began anew as those of another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,6 +49,8 @@ pub(crate) fn begin(books: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcom
     check_reason(&command.reason)?;
     let before = books.get_or_default(&key::head())?;
     end_sessions(books)?;
+    users::begin_anew(books)?;
+    notices::outbox::begin_anew(books)?;
     raise(books, version, &command.reason)?;
     let beginning = row::Beginning {
         index: books.entry.index,

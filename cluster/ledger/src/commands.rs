@@ -2,14 +2,14 @@
 //! applies it.
 
 use crate::accounts::funds;
+use crate::command::Settings;
 use crate::command::command::Body;
-use crate::command::{self, Settings};
 use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, bans, beginning, blocks, key, network, owners, payouts, settings, shares,
-    strays, terms, tokens, version,
+    Outcome, Rejection, UserRejection, bans, beginning, blocks, key, network, notices, operators,
+    owners, payouts, settings, shares, strays, sweep, terms, tokens, users, version,
 };
 
 /// Writes what every row of the table says into the functions that ask for it.
@@ -32,10 +32,8 @@ macro_rules! commands {
             }
         }
 
-        /// The smallest version that a cluster must have finalized so that a command may be
-        /// proposed.
         #[allow(unused_variables)]
-        pub fn version_needed(body: &Body) -> u32 {
+        fn own_version(body: &Body) -> u32 {
             match body {
                 $(Body::$kind($command) => {
                     newest(&[$version $(, if $is_set { $later } else { 0 })*])
@@ -44,16 +42,16 @@ macro_rules! commands {
         }
 
         /// Why somebody wants it, where a command says so.
-        pub(crate) fn reason(body: &Body) -> Option<&String> {
+        fn own_reason(body: &Body) -> Option<&String> {
             match body {
-                $(Body::$kind(command::$kind { $($reason,)? .. }) => first!($($reason)?),)*
+                $(Body::$kind(_command) => first!($(&_command.$reason)?),)*
             }
         }
 
         /// The same, to be changed.
-        pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
+        fn own_reason_mut(body: &mut Body) -> Option<&mut String> {
             match body {
-                $(Body::$kind(command::$kind { $($reason,)? .. }) => first!($($reason)?),)*
+                $(Body::$kind(_command) => first!($(&mut _command.$reason)?),)*
             }
         }
 
@@ -75,13 +73,15 @@ macro_rules! first {
     () => {
         None
     };
-    ($reason:ident) => {
+    ($reason:expr) => {
         Some($reason)
     };
 }
 
 commands! { (books, settings, command)
-    ChangeSettings(reason) "change_settings" 1 => settings::change(books, command);
+    ChangeSettings(reason) "change_settings" 1,
+        3 if command.settings.as_ref().is_some_and(settings::needs_version_3) =>
+        settings::change(books, command);
     // The step itself: who proposes it has asked every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
@@ -122,6 +122,58 @@ commands! { (books, settings, command)
     RequireToken(reason) "require_token" 1 => tokens::require(books, command);
     BanWorker(reason) "ban_worker" 1 => bans::ban(books, command);
     LiftBan(reason) "lift_ban" 1 => bans::lift(books, command);
+
+    RegisterUser "register_user" 3 => users::register(since_3(books)?, settings, command);
+    LogIn "log_in" 3 => users::log_in(since_3(books)?, command);
+    NoteFailedLogIn "note_failed_log_in" 3 => users::note_failure(since_3(books)?, command);
+    ResetPassword "reset_password" 3 => users::reset_password(since_3(books)?, command);
+    ByUser "by_user" 3 => users::change(since_3(books)?, command);
+    CreateUser(reason) "create_user" 3 => operators::create(since_3(books)?, command);
+    ManageUser(reason) "manage_user" 3 => operators::manage(since_3(books)?, command);
+    ByOperator "by_operator" 3 => operators::act(since_3(books)?, settings, command);
+    Sweep "sweep" 3 => sweep::sweep(since_3(books)?, command);
+
+    ConfirmContact "confirm_contact" 3 => notices::contacts::confirm(since_3(books)?, command);
+    Unsubscribe "unsubscribe" 3 => notices::contacts::unsubscribe(since_3(books)?, command);
+    CountMessage "count_message" 3 => notices::contacts::count_message(since_3(books)?, command);
+    RaiseNotices "raise_notices" 3 => notices::reports::raise(since_3(books)?, command);
+    ClaimNotices "claim_notices" 3 => notices::delivery::claim(since_3(books)?, command);
+    NoteNotices "note_notices" 3 => notices::delivery::note(since_3(books)?, command);
+}
+
+/// The smallest version that a cluster must have finalized so that a command may be proposed.
+pub fn version_needed(body: &Body) -> u32 {
+    own_version(body).max(carried(body).map_or(0, own_version))
+}
+
+/// The command inside that of an operator.
+fn carried(body: &Body) -> Option<&Body> {
+    match body {
+        Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
+        _ => None,
+    }
+}
+
+/// The books, once they may have users. Older commands do more where there are users, so there must be
+/// none while an older program can be a member.
+fn since_3<'b, 'a>(books: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, Stop> {
+    match version::is_finalized(books, 3)? {
+        true => Ok(books),
+        false => Err(UserRejection::NotFinalized.into()),
+    }
+}
+
+/// The reason of a command, or of the one that an operator's carries.
+pub(crate) fn reason(body: &Body) -> Option<&String> {
+    own_reason(carried(body).unwrap_or(body))
+}
+
+/// The same, to be changed.
+pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
+    match body {
+        Body::ByOperator(outer) => own_reason_mut(outer.command.as_mut()?.body.as_mut()?),
+        body => own_reason_mut(body),
+    }
 }
 
 const _: () = assert!(

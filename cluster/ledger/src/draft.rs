@@ -1,7 +1,10 @@
 //! The draft of one command: typed records over the state, thrown away when the command is refused.
 
+use raftpool_proto::ledger::Reference;
+
 use crate::journal::Journal;
 use crate::key::{Key, Mark, Range};
+use crate::reader::LedgerView;
 use crate::record::{self, Record};
 use crate::state::{Changes, Overlay};
 use crate::stop::{EntryContext, Stop};
@@ -41,6 +44,11 @@ impl<'a> Draft<'a> {
         &self.state
     }
 
+    /// The same, to be asked what readers ask.
+    pub(crate) fn view(&self) -> LedgerView<'_> {
+        LedgerView::new(&self.state)
+    }
+
     pub(crate) fn get<R: Record>(&self, key: &Key<R>) -> Result<Option<R>, StateError> {
         record::load(&self.state, key)
     }
@@ -60,6 +68,24 @@ impl<'a> Draft<'a> {
 
     pub(crate) fn delete<R>(&mut self, key: Key<R>) {
         self.state.delete(key.into_bytes());
+    }
+
+    /// Changes the keys by which the record of a number is found.
+    pub(crate) fn reindex(
+        &mut self,
+        number: u64,
+        mut before: Vec<Key<Reference>>,
+        after: Vec<Key<Reference>>,
+    ) {
+        for key in after {
+            match before.iter().position(|known| *known == key) {
+                Some(place) => drop(before.swap_remove(place)),
+                None => self.put(key, &Reference { number }),
+            }
+        }
+        for key in before {
+            self.delete(key);
+        }
     }
 
     /// Deletes every record of a range.

@@ -43,6 +43,14 @@ pub mod owners;
 pub mod tokens;
 pub mod version;
 
+// Accounts of people, on which no money depends.
+pub mod groups;
+pub mod notices;
+pub mod operators;
+mod quota;
+mod sweep;
+pub mod users;
+
 // What they are written with.
 mod arithmetic;
 mod check;
@@ -75,6 +83,7 @@ pub use shares::schemes;
 pub use shares::score::SCORE_OF_A_BLOCK;
 pub use state::{StateError, StateRead};
 pub use stop::{ApplyError, EntryContext};
+pub use users::rejection::UserRejection;
 pub use verify::verify;
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION};
 

@@ -1,5 +1,7 @@
 //! What came of a command: a value, replicated like any other, also when it is a refusal.
 
+use crate::UserRejection;
+
 /// The result of applying one command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
@@ -273,4 +275,7 @@ pub enum Rejection {
          the chain first (`raftpool payout reconcile`)"
     )]
     PayoutsNotReconciled,
+    /// A rule of users, their groups, roles or notices.
+    #[error(transparent)]
+    User(#[from] UserRejection),
 }

@@ -1,9 +1,12 @@
 //! A full scan of the books, in which each subject looks for what does not hold.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::ops::ControlFlow;
 
+use raftpool_proto::ledger::Reference;
+
+use crate::check::hex;
 use crate::invariant::INVARIANTS;
 use crate::key::{Key, Range};
 use crate::record::{Record, each, each_key, load};
@@ -49,6 +52,29 @@ impl Scan<'_> {
             ControlFlow::Continue(())
         })?;
         Ok(keys)
+    }
+
+    /// Reports unless these indexes have exactly the wanted keys, each with its number.
+    pub(crate) fn check_indexes(
+        &mut self,
+        indexes: impl IntoIterator<Item = Range<Reference>>,
+        wanted: Vec<(Key<Reference>, u64)>,
+    ) -> Result<(), StateError> {
+        let mut found = BTreeMap::new();
+        for index in indexes {
+            self.each(index, |key, reference| {
+                found.insert(key.to_vec(), reference.number);
+                Ok(())
+            })?;
+        }
+        for (key, number) in wanted {
+            let what = || format!("index key {}", hex(key.as_bytes()));
+            self.check_equal("L10", what, found.remove(key.as_bytes()), Some(number));
+        }
+        for key in found.keys() {
+            self.report("L10", format!("index key {} has no record", hex(key)));
+        }
+        Ok(())
     }
 
     pub(crate) fn report(&mut self, id: &'static str, detail: String) {

@@ -4,7 +4,7 @@ use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
 use crate::check::{check_address, invalid};
-use crate::command::{ChangeSettings, NetworkFeePayer, Scheme, Settings};
+use crate::command::{ChangeSettings, NetworkFeePayer, Registration, Scheme, Settings};
 use crate::draft::Draft;
 use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::names::scheme_name;
@@ -96,7 +96,15 @@ pub fn check_settings(settings: &Settings) -> Result<(), Rejection> {
     if !(1..=PAYEES_MAX).contains(&settings.payout_payees_max) {
         return Err(invalid("payout_payees_max", "must be 1 to 255"));
     }
+    if Registration::try_from(settings.registration).is_err() {
+        return Err(invalid("registration", "must be open, closed or approved"));
+    }
     check_payout_rules(settings)
+}
+
+/// Whether something is set that programs before version 3 of the commands would lose.
+pub(crate) fn needs_version_3(settings: &Settings) -> bool {
+    settings.registration != 0 || settings.payout_two_approvals
 }
 
 fn check_payout_rules(settings: &Settings) -> Result<(), Rejection> {

@@ -1,7 +1,7 @@
 //! Where a command stands in the log, and why it does not go through.
 
 use crate::version::known::{COMMAND_FORMAT, COMMAND_VERSION};
-use crate::{Rejection, StateError};
+use crate::{Rejection, StateError, UserRejection};
 
 /// Where an entry stands in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -62,6 +62,12 @@ pub(crate) enum Stop {
 impl From<Rejection> for Stop {
     fn from(rejection: Rejection) -> Self {
         Self::Refused(rejection)
+    }
+}
+
+impl From<UserRejection> for Stop {
+    fn from(rejection: UserRejection) -> Self {
+        Self::Refused(rejection.into())
     }
 }
 

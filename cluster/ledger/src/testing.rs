@@ -6,6 +6,7 @@
 
 mod samples;
 mod spoil;
+mod users;
 mod watch;
 
 use std::collections::VecDeque;
@@ -26,6 +27,7 @@ pub use crate::commands::COMMAND_NAMES;
 pub use crate::key::RECORD_KINDS;
 pub use samples::*;
 pub use spoil::spoil;
+pub use users::*;
 use watch::Watchers;
 
 /// What shall happen to a proposal.

@@ -1,13 +1,13 @@
 //! Recomputing every total from single records: for tests, and for an operator who wants to know.
 //!
-//! Reads the whole state once; the memory it takes grows with the number of miners.
+//! Reads the whole state once; the memory it takes grows with the number of miners and users.
 
 use crate::invariant::unbalanced;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
-    StateError, StateRead, bans, blocks, journal, key, miners, network, payouts, series, strays,
-    terms, tokens, version, window,
+    StateError, StateRead, bans, blocks, groups, journal, key, miners, network, notices, payouts,
+    series, strays, terms, tokens, users, version, window,
 };
 
 /// Checks every invariant over the whole state; an empty list means that all hold.
@@ -35,6 +35,9 @@ pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     journal::verify::check(&mut scan, &accounts)?;
     network::verify::check(&mut scan)?;
     strays::verify::check(&mut scan)?;
+    users::verify::check(&mut scan)?;
+    groups::verify::check(&mut scan)?;
+    notices::verify::check(&mut scan)?;
     version::verify::check(&mut scan)?;
     Ok(scan.violations)
 }

@@ -12,6 +12,7 @@ pub use crate::blocks::weights::FrozenWeights;
 pub use crate::blocks::{
     Fate, LATENESS_BLOCKS_MAX, LATENESS_CLASSES, Lateness, RecentEffort, lateness_class,
 };
+pub use crate::groups::view::UserWorker;
 pub use crate::journal::view::{
     ENTRIES_LOOKED_AT, EntryKind, EntryPlace, JournalEntry, JournalLine, JournalQuery,
     entry_kind_name,
@@ -27,3 +28,7 @@ pub use crate::strays::view::{Acknowledgement, StrayBlock, StrayCounts};
 pub use crate::terms::view::{Hold, Terms};
 pub use crate::tokens::view::{Admission, Gate, Token, TokenProblem, TokenRule};
 pub use crate::window::view::WindowEntry;
+pub use raftpool_proto::ledger::{
+    Contact, ContactState, Credential, FollowedAddress, Lock, Notice, NoticeSettings, NoticeState,
+    Outbox, Passkey, Report, User, UserAction, UserManaged, UserTotals,
+};

@@ -9,6 +9,8 @@
 
 #[path = "golden/story.rs"]
 mod story;
+#[path = "golden/users.rs"]
+mod users;
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -112,6 +114,16 @@ fn a_log_of_the_release_before_gives_the_state_that_it_gave() {
     assert!(text == wanted, "the books differ");
 }
 
+/// Recording anew must not hide that users have changed what other commands mean.
+#[test]
+fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
+    let (state, _) = replay(&recorded()[..61]);
+    assert_eq!(
+        hex(&LedgerView::new(&state).digest().unwrap()),
+        "8d5660a95277a5d0d4f68ac53dd9a3b3e42b1d433c22e1cd9c4d9491e91e82d9"
+    );
+}
+
 /// What is recorded is what the program writes today, and nothing of it is left out.
 #[test]
 fn the_recorded_log_has_every_kind_of_command_and_record() {
@@ -160,11 +172,13 @@ fn a_full_scan_finds_every_missing_record_and_every_false_key() {
             missed.push(format!("{} missing", hex(key)));
         }
     }
-    let indexes = [0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68];
+    let indexes = [
+        0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79,
+    ];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());
-            wrong[12] ^= 1;
+            wrong[12.min(key.len() - 1)] ^= 1;
             damaged.commit([(wrong, Some(value.clone()))].into());
             if verify(&damaged).unwrap().is_empty() {
                 missed.push(format!("{} too many", hex(key)));

@@ -124,7 +124,27 @@ fn random_stories_reach_every_outcome() {
         "close_owner_session",
         "change_by_owner",
     ];
-    let commands = COMMAND_NAMES.iter().filter(|name| !rare.contains(name));
+    // Those of users move no money, and have random stories of their own in `users/random.rs`.
+    let of_users = [
+        "register_user",
+        "log_in",
+        "note_failed_log_in",
+        "reset_password",
+        "by_user",
+        "create_user",
+        "manage_user",
+        "by_operator",
+        "sweep",
+        "confirm_contact",
+        "unsubscribe",
+        "count_message",
+        "raise_notices",
+        "claim_notices",
+        "note_notices",
+    ];
+    let commands = COMMAND_NAMES
+        .iter()
+        .filter(|name| !rare.contains(name) && !of_users.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
         assert!(
             counts.get(kind).is_some_and(|count| *count >= 20),

@@ -23,6 +23,7 @@ use crate::check::{check_hash, invalid};
 use crate::command::{Account, RecordBlock, Scheme, Settings};
 use crate::draft::Draft;
 use crate::journal::Subject;
+use crate::notices::events;
 use crate::record::wide_bytes;
 use crate::settings::fee_bps;
 use crate::shares::schemes::{Booked, Desk};
@@ -73,6 +74,7 @@ pub(crate) fn record(
     books.put(key::block_number(&block.hash), &reference);
     books.put(key::block_maturing(number), &reference);
     expect(books, &block)?;
+    events::block_found(books, &block)?;
     forget_old_weights(books, number)?;
     strays::forget(books, &command.hash)?;
     Ok(Outcome::Done)

@@ -8,9 +8,11 @@ mod parts;
 mod ranges;
 mod table;
 mod typed;
+mod users;
 
 pub(crate) use parts::*;
 pub(crate) use ranges::*;
 pub use table::*;
 pub use typed::{COIN_XELIS, Key, Mark};
 pub(crate) use typed::{Range, set_coin};
+pub(crate) use users::*;

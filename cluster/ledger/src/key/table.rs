@@ -4,7 +4,7 @@
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::typed::{Key, Kind, Mark, Part};
-use crate::command::Settings;
+use crate::command::{Fact, Settings};
 use crate::series::step::{Owner, Step};
 
 macro_rules! records {
@@ -106,4 +106,28 @@ records! {
     PAID_HOUR [0x69] paid_hour() -> row::PaidHour, given;
     RESERVE [0x6a] reserve() -> row::Reserve, given;
     RESERVE_INCOMES [0x6b] reserve_incomes() -> row::ReserveIncomes, given;
+
+    USER_TOTALS [0x70] user_totals() -> row::UserTotals;
+    USER [0x71] user(id: u64) -> row::User;
+    USER_NAME [0x72, 0] user_name(name: &str) -> row::Reference;
+    CREDENTIAL [0x72, 1] credential(hash: &[u8]) -> row::Reference;
+    FOLLOWER [0x72, 2] follower(address: &str, user: u64) -> row::Reference;
+    OWNING_USER [0x72, 3] owning_user(address: &str) -> row::Reference;
+    OPERATOR [0x72, 4] operator(name: &str) -> row::Reference;
+    PENDING_USER [0x72, 5] pending_user(name: &str) -> row::Reference;
+    /// Index of users by when it is looked at whether they are idle.
+    USER_REVIEW [0x72, 6] user_review(time_ms: u64, user: u64) -> row::Reference;
+    COUNT [0x73] count(day: u64, quota: u64, who: &[u8]) -> row::Count, given;
+    GROUPS [0x74] groups(user: u64) -> row::Groups, given;
+    WORKER_CHOICE [0x75] worker_choice(user: u64, address: &str, name: &str) -> row::WorkerChoice;
+    NOTICE_SETTINGS [0x76] notice_settings(user: u64) -> row::NoticeSettings, given;
+    OUTBOX [0x77] outbox() -> row::Outbox;
+    NOTICE [0x78] notice(id: u64) -> row::Notice;
+    NOTICE_DUE [0x79, 0] notice_due(time_ms: u64, id: u64) -> row::Reference;
+    NOTICE_ENDED [0x79, 1] notice_ended(id: u64) -> row::Reference;
+    USER_NOTICE [0x79, 2] user_notice(user: u64, id: u64) -> row::Reference;
+    REPORT_END [0x79, 3] report_end(time_ms: u64, user: u64, subject: &[u8]) -> row::Reference;
+    /// What happened to an address whose followers are still to be told.
+    EVENT [0x7a] event(id: u64) -> Fact;
+    REPORT [0x7b] report(user: u64, subject: &[u8]) -> row::Report;
 }

@@ -1,6 +1,6 @@
 //! Owners: whoever has proved that an address is theirs, and what they may change.
 //!
-//! An address has no account and no password. Its owner signs a text of the pool with the wallet's
+//! An address needs no account and no password. Its owner signs a text of the pool with the wallet's
 //! key; a node checks the signature and proposes a session, which every node knows by its hash. A
 //! change names its session and is judged here, at its place in the log, so that a session that is
 //! over somewhere is over everywhere.
@@ -26,7 +26,7 @@ use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::terms::{self, check_known};
 use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key, tokens};
+use crate::{Outcome, Rejection, key, tokens, users};
 
 /// What every session begins with, so that people and programs see what it is.
 pub const SESSION_PREFIX: &str = "rps_";
@@ -185,7 +185,13 @@ pub(crate) fn change(
 fn count(books: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), Stop> {
     let mut owner = owner_of(books, &command.miner)?;
     if !is_open(&owner, &command.session_hash, books.time_ms) {
-        return Err(Rejection::OwnerSessionOver.into());
+        // A user has a count of its own, so that it cannot use up that of who has the wallet.
+        users::addresses::count_owners_change(books, &command.miner, &command.session_hash)?;
+        if let Some(is_hidden) = command.is_hidden {
+            owner.is_hidden = is_hidden;
+            books.put(key::owner(&command.miner), &owner);
+        }
+        return Ok(());
     }
     let day = books.time_ms / DAY_MS;
     if owner.day != day {

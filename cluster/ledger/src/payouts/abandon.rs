@@ -15,6 +15,7 @@ use crate::audits::audit;
 use crate::check::{check_hash, check_reason, hex, invalid};
 use crate::command::AbandonPayout;
 use crate::draft::Draft;
+use crate::notices::events;
 use crate::payouts::open::{find, give_back, open};
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
@@ -45,6 +46,7 @@ pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<
         keeps_nonce: command.keeps_nonce,
         executed_tx_hash: Vec::new(),
     });
+    events::payout_failed(books, &payout)?;
     give_back(books, payout, end, &command.reason)?;
     books.put(key::abandoned(id), &row::Reference { number: id });
     if !command.keeps_nonce {

@@ -10,6 +10,7 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{ApprovePayout, RejectPayout, Settings};
 use crate::draft::Draft;
+use crate::notices::events;
 use crate::payouts::open::{give_back, open};
 use crate::payouts::pause::pause_for;
 use crate::stop::Stop;
@@ -30,7 +31,13 @@ pub(super) fn check(payout: &row::Payout) -> Result<(), Rejection> {
     }
 }
 
-/// Lets a payout be signed. Approved again, it stays approved by whoever was first.
+/// Operators are told apart by their names.
+fn is_by(approval: &row::Approval, author: &str) -> bool {
+    approval.author.trim().eq_ignore_ascii_case(author.trim())
+}
+
+/// Lets a payout be signed, or is the first of two approvals. Approved again, it stays approved by
+/// whoever was first.
 pub(crate) fn approve(books: &mut Draft<'_>, command: &ApprovePayout) -> Result<Outcome, Stop> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
@@ -39,10 +46,15 @@ pub(crate) fn approve(books: &mut Draft<'_>, command: &ApprovePayout) -> Result<
         let problem = format!("names payout {id}, which needs no approval");
         return Err(invalid("payout_id", problem).into());
     }
-    if payout.approval.is_some() {
+    let first = payout.first_approval.as_ref();
+    if payout.approval.is_some() || first.is_some_and(|first| is_by(first, books.author)) {
         return Ok(Outcome::Done);
     }
-    payout.approval = Some(row::Approval {
+    let place = match payout.needs_two_approvals && first.is_none() {
+        true => &mut payout.first_approval,
+        false => &mut payout.approval,
+    };
+    *place = Some(row::Approval {
         author: books.author.to_owned(),
         reason: command.reason.clone(),
         approved_at_ms: books.time_ms,
@@ -66,6 +78,7 @@ pub(crate) fn reject(books: &mut Draft<'_>, command: &RejectPayout) -> Result<Ou
         reason: command.reason.clone(),
         released_at_ms: books.time_ms,
     });
+    events::payout_failed(books, &payout)?;
     give_back(books, payout, end, &command.reason)?;
     pause_for(
         books,

@@ -10,6 +10,7 @@ use crate::command::{Account, ConfirmPayout, Payee};
 use crate::draft::Draft;
 use crate::invariant::broken;
 use crate::journal::Subject;
+use crate::notices::events;
 use crate::payouts::fee_budget;
 use crate::payouts::open::{close, find, open, split_fee, sums};
 use crate::payouts::sign::find_variant;
@@ -44,6 +45,7 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<
         confirmed_at_ms: books.time_ms,
     }));
     close(books, &payout)?;
+    events::payout_sent(books, &payout)?;
     books.change(key::payout_head(), |head| {
         head.nonce_floor = add(payout.nonce, 1, "nonce")?;
         Ok(())

@@ -28,6 +28,7 @@ pub(crate) mod view;
 pub(crate) use abandon::abandon;
 pub(crate) use approval::{approve, reject};
 pub(crate) use confirm::confirm;
+pub(crate) use open::check_term;
 pub(crate) use pause::pause;
 pub(crate) use reconcile::reconcile;
 pub(crate) use release::release;

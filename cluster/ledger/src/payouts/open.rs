@@ -44,7 +44,7 @@ pub(super) fn give_back(
 }
 
 /// Refuses what a deposed leader proposed.
-pub(super) fn check_term(books: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
+pub(crate) fn check_term(books: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
     let written = books.entry.term;
     if proposed == written {
         Ok(())

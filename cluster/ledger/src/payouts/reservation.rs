@@ -59,13 +59,15 @@ pub(crate) fn make_reservation(
     }
     let pool_fee_budget_atomic = command.pool_fee_budget_atomic;
     let pool_fee_budget_from = fee_budget::set_aside(books, pool_fee_budget_atomic)?;
+    let needs_approval = approval::is_wanted(settings, debits);
     let payout = row::Payout {
         id,
         nonce: command.nonce,
         payees: command.payees.clone(),
         reserved_at_ms: books.time_ms,
         term: command.term,
-        needs_approval: approval::is_wanted(settings, debits),
+        needs_approval,
+        needs_two_approvals: needs_approval && settings.payout_two_approvals,
         pool_fee_budget_atomic,
         pool_fee_budget_from,
         ..row::Payout::default()

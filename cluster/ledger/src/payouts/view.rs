@@ -88,7 +88,11 @@ pub struct Payout {
     pub status: PayoutStatus,
     /// Whether it may only be signed when an operator has approved it.
     pub needs_approval: bool,
-    /// Who has.
+    /// Whether that takes two operators.
+    pub needs_two_approvals: bool,
+    /// The first of the two.
+    pub first_approval: Option<Approval>,
+    /// Who has let it be signed: of two, the second.
     pub approval: Option<Approval>,
     /// What it took from the pool's fees for the network fee; 0 when the payees bear that.
     pub pool_fee_budget_atomic: u64,
@@ -215,15 +219,21 @@ impl LedgerView<'_> {
                 },
             },
             needs_approval: payout.needs_approval,
-            approval: payout.approval.map(|approval| Approval {
-                author: approval.author,
-                reason: approval.reason,
-                approved_at_ms: approval.approved_at_ms,
-            }),
+            approval: payout.approval.map(read_approval),
+            needs_two_approvals: payout.needs_two_approvals,
+            first_approval: payout.first_approval.map(read_approval),
             pool_fee_budget_atomic: payout.pool_fee_budget_atomic,
             variants,
             reserved_at_ms: payout.reserved_at_ms,
         })
+    }
+}
+
+fn read_approval(approval: row::Approval) -> Approval {
+    Approval {
+        author: approval.author,
+        reason: approval.reason,
+        approved_at_ms: approval.approved_at_ms,
     }
 }
 

@@ -10,11 +10,12 @@ use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
-use crate::command::{HoldAddress, Scheme, SetMinerPreferences, Settings};
+use crate::command::{HoldAddress, NoticeKind, Scheme, SetMinerPreferences, Settings};
 use crate::draft::Draft;
 use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::miners::payable_from;
 use crate::names::scheme_name;
+use crate::notices::events::{about, announce};
 use crate::settings::is_offered;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
@@ -31,6 +32,13 @@ pub(crate) fn prefer(
     check_threshold(settings, command.payout_threshold_atomic)?;
     check_scheme(settings, command.scheme)?;
     let own = key::preferences(miner);
+    let threshold_atomic = command.payout_threshold_atomic;
+    if books.get_or_default(&own)?.payout_threshold_atomic != threshold_atomic {
+        announce(
+            books,
+            about(NoticeKind::ThresholdChanged, miner, threshold_atomic),
+        )?;
+    }
     if command.payout_threshold_atomic == 0 && command.scheme() == Scheme::Unspecified {
         books.delete(own);
     } else {
@@ -56,6 +64,9 @@ pub(crate) fn hold(books: &mut Draft<'_>, command: &HoldAddress) -> Result<Outco
     check_known(books, miner)?;
     let own = key::hold(miner);
     if command.is_held {
+        if books.get(&own)?.is_none() {
+            announce(books, about(NoticeKind::PayoutHeld, miner, 0))?;
+        }
         let hold = row::Hold {
             reason: command.reason.clone(),
             since_ms: books.time_ms,

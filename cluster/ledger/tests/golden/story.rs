@@ -21,6 +21,7 @@ pub fn story() -> Vec<Body> {
         confirmed(),
         versions(),
         anew(),
+        crate::users::story(),
     ]
     .concat()
 }

@@ -1,0 +1,139 @@
+//! Groups of workers, as one user sees them.
+//!
+//! A group has no figures of its own: readers add up those of its workers, so that a share costs nothing
+//! more, and a new worker is in the group of its prefix without a command.
+
+pub(crate) mod verify;
+pub(crate) mod view;
+pub(crate) mod workers;
+
+pub use workers::{CHOICES_MAX, CHOICES_PER_USER_MAX, WORKERS_PER_CHANGE_MAX};
+
+use raftpool_proto::ledger::{self as row, User};
+
+use crate::command::{Group, Prefix};
+use crate::draft::Draft;
+use crate::notices::rules;
+use crate::stop::Stop;
+use crate::users::addresses::check_followed;
+use crate::users::check::{check_count, check_id, check_label, require};
+use crate::{UserRejection, key};
+
+/// Most groups of a user.
+pub const GROUPS_MAX: usize = 64;
+/// Most prefixes of a group.
+pub const PREFIXES_MAX: usize = 16;
+
+/// The group with the longest prefix of a worker; of two as long, that which names the address.
+pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
+    let fits = |prefix: &Prefix| {
+        let start = worker.get(..prefix.text.len());
+        start.is_some_and(|start| start.eq_ignore_ascii_case(&prefix.text))
+            && (prefix.miner.is_empty() || prefix.miner == miner)
+    };
+    groups
+        .iter()
+        .flat_map(|group| group.prefixes.iter().map(|prefix| (group.id, prefix)))
+        .filter(|(_, prefix)| fits(prefix))
+        .max_by_key(|(_, prefix)| (prefix.text.len(), !prefix.miner.is_empty()))
+        .map(|(id, _)| id)
+}
+
+pub(crate) fn make(books: &mut Draft<'_>, user: &User, group: &Group) -> Result<(), Stop> {
+    let mut groups = books.view().groups(user.id)?;
+    if groups.contains(group) {
+        return Ok(());
+    }
+    if place_of(&groups, group.id).is_ok() {
+        return Err(UserRejection::Exists("group").into());
+    }
+    check_group(user, &groups, group)?;
+    groups.push(group.clone());
+    check_count("groups", groups.len(), GROUPS_MAX)?;
+    save(books, user.id, groups);
+    Ok(())
+}
+
+pub(crate) fn change(books: &mut Draft<'_>, user: &User, group: &Group) -> Result<(), Stop> {
+    let mut groups = books.view().groups(user.id)?;
+    let place = place_of(&groups, group.id)?;
+    check_group(user, &groups, group)?;
+    groups[place] = group.clone();
+    save(books, user.id, groups);
+    Ok(())
+}
+
+/// Its workers go where the prefixes say, and keep their names.
+pub(crate) fn delete(books: &mut Draft<'_>, user: &mut User, id: u64) -> Result<(), Stop> {
+    let mut groups = books.view().groups(user.id)?;
+    groups.remove(place_of(&groups, id)?);
+    save(books, user.id, groups);
+    for address in user.addresses.clone() {
+        workers::change_all(books, user, &address.miner, |choice| {
+            choice.group_id.take_if(|group| *group == id);
+        })?;
+    }
+    rules::forget(books, user.id, |rule| rule.group_id == id)
+}
+
+pub(crate) fn forget_address(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), Stop> {
+    let mut groups = books.view().groups(user.id)?;
+    for group in &mut groups {
+        group.prefixes.retain(|prefix| prefix.miner != miner);
+    }
+    save(books, user.id, groups);
+    workers::change_all(books, user, miner, |choice| {
+        *choice = row::WorkerChoice::default()
+    })
+}
+
+pub(crate) fn forget_user(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
+    books.delete(key::groups(user.id));
+    for address in &user.addresses {
+        books.delete_all(key::worker_choices(user.id, &address.miner))?;
+    }
+    Ok(())
+}
+
+pub(crate) fn place_of(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
+    groups
+        .iter()
+        .position(|group| group.id == id)
+        .ok_or(UserRejection::Unknown("group"))
+}
+
+fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Stop> {
+    check_id("id", group.id)?;
+    check_label("name", &group.name)?;
+    require(!group.name.trim().is_empty(), "name", "must not be empty")?;
+    check_count("prefixes in a group", group.prefixes.len(), PREFIXES_MAX)?;
+    let others = || groups.iter().filter(|other| other.id != group.id);
+    // ASCII only: the cases of other letters change with Unicode's version, and so with the program's.
+    if others().any(|other| other.name.eq_ignore_ascii_case(&group.name)) {
+        return Err(UserRejection::Exists("group name").into());
+    }
+    for prefix in &group.prefixes {
+        check_label("prefix", &prefix.text)?;
+        if !prefix.miner.is_empty() {
+            check_followed(user, &prefix.miner)?;
+        }
+        let is_same = |other: &Prefix| {
+            other.miner == prefix.miner && other.text.eq_ignore_ascii_case(&prefix.text)
+        };
+        if others().flat_map(|other| &other.prefixes).any(is_same) {
+            return Err(UserRejection::Exists("prefix").into());
+        }
+    }
+    Ok(())
+}
+
+fn save(books: &mut Draft<'_>, user_id: u64, groups: Vec<Group>) {
+    match groups.is_empty() {
+        true => books.delete(key::groups(user_id)),
+        false => books.put(key::groups(user_id), &row::Groups { groups }),
+    }
+}

@@ -1,0 +1,48 @@
+//! Groups and choices belong to users, followed addresses and groups that exist.
+
+use super::place_of;
+use crate::record::count;
+use crate::scan::Scan;
+use crate::users::followed;
+use crate::{StateError, key};
+
+pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
+    let (mut with_groups, mut all_choices, mut wrong) = (0, 0, Vec::new());
+    scan.each(key::users(), |_, user| {
+        let groups = scan.load(key::groups(user.id))?.groups;
+        with_groups += u64::from(!groups.is_empty());
+        let mut prefixes = groups.iter().flat_map(|group| &group.prefixes);
+        let mut is_right =
+            prefixes.all(|each| each.miner.is_empty() || followed(&user, &each.miner).is_some());
+        let mut choices = 0;
+        for address in &user.addresses {
+            scan.each(key::worker_choices(user.id, &address.miner), |_, choice| {
+                choices += 1;
+                is_right &= choice.group_id() == 0 || place_of(&groups, choice.group_id()).is_ok();
+                Ok(())
+            })?;
+        }
+        all_choices += choices;
+        if !is_right || choices != user.worker_choices {
+            wrong.push(user.id);
+        }
+        Ok(())
+    })?;
+    for id in wrong {
+        scan.report(
+            "L10",
+            format!("groups and workers of user {id} do not fit its record"),
+        );
+    }
+    let found = (
+        count(scan.state, key::all_groups())?,
+        count(scan.state, key::all_worker_choices())?,
+    );
+    scan.check_equal(
+        "L10",
+        || "records of groups and of choices".into(),
+        (with_groups, all_choices),
+        found,
+    );
+    Ok(())
+}

@@ -1,0 +1,85 @@
+//! Workers as one user sees them. No read here grows with what other users have.
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger::{User, WorkerChoice};
+
+use super::group_of;
+use crate::command::Group;
+use crate::key;
+use crate::miners::view::Worker;
+use crate::reader::{LedgerView, Result};
+use crate::record::text;
+use crate::users::followed;
+
+/// A worker with what one user has chosen for it.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct UserWorker {
+    /// What everybody sees of it.
+    pub worker: Worker,
+    /// The group it is in.
+    pub group_id: Option<u64>,
+    /// Whether that was chosen by hand, whatever prefixes say.
+    pub is_placed: bool,
+    /// What the user calls it.
+    pub name: Option<String>,
+    /// Whether the user has cleared it away since its last share.
+    pub is_cleared: bool,
+}
+
+/// Groups. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// The groups of a user, oldest first.
+    pub fn groups(&self, user_id: u64) -> Result<Vec<Group>> {
+        Ok(self.load(key::groups(user_id))?.unwrap_or_default().groups)
+    }
+
+    /// One worker of an address.
+    pub fn user_worker(
+        &self,
+        user: &User,
+        miner: &str,
+        worker: &str,
+    ) -> Result<Option<UserWorker>> {
+        let worker = self.worker(miner, worker)?;
+        Ok(self.as_seen(user, miner, Vec::from_iter(worker))?.pop())
+    }
+
+    /// Workers of an address in order of name, after `after`, cleared ones included.
+    pub fn user_workers(
+        &self,
+        user: &User,
+        miner: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<UserWorker>> {
+        self.as_seen(user, miner, self.workers(miner, after, limit)?)
+    }
+
+    fn as_seen(&self, user: &User, miner: &str, workers: Vec<Worker>) -> Result<Vec<UserWorker>> {
+        let (Some(first), Some(last)) = (workers.first(), workers.last()) else {
+            return Ok(Vec::new());
+        };
+        let range = key::worker_choices_between(user.id, miner, &first.name, &last.name);
+        let choices = self.page(range, usize::MAX, |key, choice| {
+            Ok((text(key::chosen_worker(key, miner))?, choice))
+        })?;
+        let mut choices: BTreeMap<String, WorkerChoice> = choices.into_iter().collect();
+        let groups = self.groups(user.id)?;
+        let cleared_ms = followed(user, miner).map_or(0, |address| address.cleared_before_ms);
+        let seen = |worker: Worker| {
+            let choice = choices.remove(&worker.name).unwrap_or_default();
+            let group_id = choice
+                .group_id
+                .or_else(|| group_of(&groups, miner, &worker.name));
+            UserWorker {
+                group_id: group_id.filter(|id| *id > 0),
+                is_placed: choice.group_id.is_some(),
+                is_cleared: worker.last_share_ms < choice.cleared_before_ms.unwrap_or(cleared_ms),
+                name: Some(choice.name).filter(|name| !name.is_empty()),
+                worker,
+            }
+        };
+        Ok(workers.into_iter().map(seen).collect())
+    }
+}

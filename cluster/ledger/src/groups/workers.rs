@@ -1,0 +1,148 @@
+//! What a user chooses for single workers: a group, a name, not to see it.
+
+use raftpool_proto::ledger::{self as row, User, WorkerChoice};
+
+use super::place_of;
+use crate::Rejection;
+use crate::command::change_workers::Place;
+use crate::command::{ChangeWorkers, ClearWorkers, WorkerId};
+use crate::draft::Draft;
+use crate::key::{self, Key};
+use crate::stop::Stop;
+use crate::users::addresses::check_followed;
+use crate::users::check::{check_count, check_label, check_total, require};
+use crate::users::followed;
+use crate::users::store::recounted;
+
+/// Most workers of one change.
+pub const WORKERS_PER_CHANGE_MAX: usize = 1_000;
+/// Most workers that a user has placed, named or cleared one by one; prefixes take none of these.
+pub const CHOICES_PER_USER_MAX: u64 = 20_000;
+/// The same for all users together.
+pub const CHOICES_MAX: u64 = 5_000_000;
+
+pub(crate) fn change(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    command: &ChangeWorkers,
+) -> Result<(), Stop> {
+    require(!command.workers.is_empty(), "workers", "must not be empty")?;
+    check_count(
+        "workers in one change",
+        command.workers.len(),
+        WORKERS_PER_CHANGE_MAX,
+    )?;
+    check_label("name", command.name())?;
+    if let Some(Place::GroupId(id @ 1..)) = command.place {
+        place_of(&books.view().groups(user.id)?, id)?;
+    }
+    let choices_before = user.worker_choices;
+    for WorkerId { miner, worker } in &command.workers {
+        let last_share_ms = find(books, user, miner, worker)?.last_share_ms;
+        let key = key::worker_choice(user.id, miner, worker);
+        let before = books.get_or_default(&key)?;
+        let mut choice = before.clone();
+        match command.place {
+            Some(Place::GroupId(id)) => choice.group_id = Some(id),
+            Some(Place::ByPrefix(_)) => choice.group_id = None,
+            None => {}
+        }
+        if let Some(name) = &command.name {
+            choice.name.clone_from(name);
+        }
+        let is_old =
+            || followed(user, miner).is_some_and(|all| last_share_ms < all.cleared_before_ms);
+        match command.is_cleared {
+            Some(true) => choice.cleared_before_ms = Some(last_share_ms.saturating_add(1)),
+            Some(false) => choice.cleared_before_ms = is_old().then_some(0),
+            None => {}
+        }
+        save(books, user, key, &before, &choice);
+    }
+    let what = "workers that an account has placed or named one by one";
+    check_total(what, user.worker_choices, CHOICES_PER_USER_MAX)?;
+    let all = recounted(
+        books.view().user_totals()?.worker_choices,
+        choices_before,
+        user.worker_choices,
+    );
+    Ok(check_total(
+        "workers placed or named one by one in this pool",
+        all,
+        CHOICES_MAX,
+    )?)
+}
+
+/// One number for each address, however many workers it has.
+pub(crate) fn clear(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    command: &ClearWorkers,
+) -> Result<(), Stop> {
+    if !command.miner.is_empty() {
+        check_followed(user, &command.miner)?;
+    }
+    let before_ms = command.silent_since_ms.min(books.time_ms);
+    for place in 0..user.addresses.len() {
+        let address = &mut user.addresses[place];
+        if command.miner.is_empty() || command.miner == address.miner {
+            address.cleared_before_ms = before_ms;
+            let miner = address.miner.clone();
+            change_all(books, user, &miner, |choice| {
+                choice
+                    .cleared_before_ms
+                    .take_if(|own_ms| before_ms == 0 || *own_ms <= before_ms);
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// A worker of an address that the user follows.
+pub(crate) fn find(
+    books: &Draft<'_>,
+    user: &User,
+    miner: &str,
+    worker: &str,
+) -> Result<row::Worker, Stop> {
+    check_followed(user, miner)?;
+    books.get(&key::worker(miner, worker))?.ok_or_else(|| {
+        let (miner, worker) = (miner.to_owned(), worker.to_owned());
+        Rejection::UnknownWorker { miner, worker }.into()
+    })
+}
+
+/// Changes every choice for the workers of an address.
+pub(super) fn change_all(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+    change: impl Fn(&mut WorkerChoice),
+) -> Result<(), Stop> {
+    let read = |key: &[u8], choice: WorkerChoice| Ok((Key::of(key.to_vec()), choice));
+    let range = key::worker_choices(user.id, miner);
+    for (key, before) in books.view().page(range, usize::MAX, read)? {
+        let mut choice = before.clone();
+        change(&mut choice);
+        save(books, user, key, &before, &choice);
+    }
+    Ok(())
+}
+
+fn save(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    key: Key<WorkerChoice>,
+    before: &WorkerChoice,
+    after: &WorkerChoice,
+) {
+    if before == after {
+        return;
+    }
+    let records = |choice: &WorkerChoice| u64::from(*choice != WorkerChoice::default());
+    user.worker_choices = recounted(user.worker_choices, records(before), records(after));
+    match records(after) {
+        0 => books.delete(key),
+        _ => books.put(key, after),
+    }
+}

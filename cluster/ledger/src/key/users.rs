@@ -1,0 +1,136 @@
+//! Ranges and parts of the keys of users, their groups and their notices.
+
+use raftpool_proto::ledger::{self as row, Reference};
+
+use super::table::*;
+use super::typed::{Kind, PREFIX, Range};
+use crate::command::Fact;
+
+pub(crate) fn users() -> Range<row::User> {
+    USER.all()
+}
+
+pub(crate) fn user_indexes() -> [Range<Reference>; 7] {
+    [
+        USER_NAME,
+        CREDENTIAL,
+        FOLLOWER,
+        OWNING_USER,
+        OPERATOR,
+        PENDING_USER,
+        USER_REVIEW,
+    ]
+    .map(|index| index.all())
+}
+
+/// Names that begin with a prefix, behind a name.
+pub(crate) fn user_names(prefix: &str, after: Option<&str>) -> Range<Reference> {
+    let after = after.filter(|after| *after >= prefix);
+    USER_NAME
+        .under(prefix.as_bytes())
+        .after(after.map(user_name))
+}
+
+pub(crate) fn pending_users(after: Option<&str>) -> Range<Reference> {
+    PENDING_USER.all().after(after.map(pending_user))
+}
+
+pub(crate) fn operators() -> Range<Reference> {
+    OPERATOR.all()
+}
+
+pub(crate) fn followers(address: &str) -> Range<Reference> {
+    FOLLOWER.under(address)
+}
+
+pub(crate) fn user_reviews_until(time_ms: u64) -> Range<Reference> {
+    until(&USER_REVIEW, time_ms)
+}
+
+pub(crate) fn counts_before(day: u64) -> Range<row::Count> {
+    COUNT.all().below(Some(COUNT.prefix(day)))
+}
+
+pub(crate) fn all_groups() -> Range<row::Groups> {
+    GROUPS.all()
+}
+
+pub(crate) fn all_worker_choices() -> Range<row::WorkerChoice> {
+    WORKER_CHOICE.all()
+}
+
+/// What a user has chosen for the workers of an address.
+pub(crate) fn worker_choices(user: u64, address: &str) -> Range<row::WorkerChoice> {
+    WORKER_CHOICE.under((user, address))
+}
+
+/// The same from one name to another, both included.
+pub(crate) fn worker_choices_between(
+    user: u64,
+    address: &str,
+    first: &str,
+    last: &str,
+) -> Range<row::WorkerChoice> {
+    let key = |name| worker_choice(user, address, name);
+    Range::between(key(first), key(last).next())
+}
+
+/// The worker's name in the key of a choice.
+pub(crate) fn chosen_worker<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
+    key.get(PREFIX + 8 + 2 + address.len()..)
+        .unwrap_or_default()
+}
+
+pub(crate) fn notice_settings_after(user: Option<u64>) -> Range<row::NoticeSettings> {
+    NOTICE_SETTINGS.all().after(user.map(notice_settings))
+}
+
+pub(crate) fn notices() -> Range<row::Notice> {
+    NOTICE.all()
+}
+
+pub(crate) fn notice_indexes() -> [Range<Reference>; 4] {
+    [NOTICE_DUE, NOTICE_ENDED, USER_NOTICE, REPORT_END].map(|index| index.all())
+}
+
+pub(crate) fn notices_due_until(time_ms: u64) -> Range<Reference> {
+    until(&NOTICE_DUE, time_ms)
+}
+
+pub(crate) fn notices_ended() -> Range<Reference> {
+    NOTICE_ENDED.all()
+}
+
+pub(crate) fn user_notices_below(user: u64, id: Option<u64>) -> Range<Reference> {
+    USER_NOTICE
+        .under(user)
+        .below(id.map(|id| user_notice(user, id)))
+}
+
+pub(crate) fn events() -> Range<Fact> {
+    EVENT.all()
+}
+
+pub(crate) fn all_reports() -> Range<row::Report> {
+    REPORT.all()
+}
+
+pub(crate) fn reports(user: u64) -> Range<row::Report> {
+    REPORT.under(user)
+}
+
+pub(crate) fn report_ends_until(time_ms: u64) -> Range<Reference> {
+    until(&REPORT_END, time_ms)
+}
+
+/// The report's own key in the index key of its end.
+pub(crate) fn subject_of_report_end(key: &[u8]) -> &[u8] {
+    key.get(PREFIX + 1 + 16..).unwrap_or_default()
+}
+
+/// An index by time, up to and with this one.
+fn until(index: &Kind<Reference>, time_ms: u64) -> Range<Reference> {
+    index
+        .all()
+        .below(time_ms.checked_add(1).map(|end_ms| index.prefix(end_ms)))
+}

@@ -1,0 +1,133 @@
+//! Sending, as the books see it: a claim before, a result after.
+//!
+//! A leader may die between the two. A claimed SMS has left the outbox, so it goes out at most once;
+//! anything else is due again, with the same id and the same facts, so it goes out at least once.
+
+use raftpool_proto::ledger::{ContactState, Notice, NoticeState};
+
+use super::contacts::{find, is_on};
+use super::outbox::{give_up, is_waiting, may_hear, replace};
+use super::{change_settings, cut};
+use crate::Outcome;
+use crate::check::invalid;
+use crate::command::{Channel, ClaimNotices, Delivery, NoteNotices, NoticeResult};
+use crate::draft::Draft;
+use crate::payouts::check_term;
+use crate::quota::{self, HOUR_MS};
+use crate::stop::Stop;
+use crate::users::check::{check_count, check_id, require};
+
+/// Most notices of one claim, and most results of one note.
+pub const BATCH_MAX: usize = 100;
+
+/// So many refusals in a row switch a contact off.
+const REFUSALS_MAX: u32 = 3;
+const DETAIL_BYTES_MAX: usize = 300;
+
+pub(crate) fn claim(books: &mut Draft<'_>, command: &ClaimNotices) -> Result<Outcome, Stop> {
+    check_term(books, command.term)?;
+    check_id("claim_id", command.claim_id)?;
+    check_count("notices in one claim", command.notice_ids.len(), BATCH_MAX)?;
+    require(
+        command.lease_ms <= HOUR_MS,
+        "lease_ms",
+        "must be at most an hour",
+    )?;
+    let now_ms = books.time_ms;
+    let is_due = |notice: &Notice| {
+        is_waiting(notice) && notice.due_at_ms <= now_ms && notice.claim_id != command.claim_id
+    };
+    for id in &command.notice_ids {
+        let Some(mut notice) = books.view().notice(*id)?.filter(is_due) else {
+            continue;
+        };
+        if let Some(why) = hindrance(books, &notice, command.sms_per_day_max)? {
+            give_up(books, notice, why)?;
+            continue;
+        }
+        if notice.channel() == Channel::Sms {
+            notice.set_state(NoticeState::Unknown);
+        }
+        notice.tries = notice.tries.saturating_add(1);
+        notice.claim_id = command.claim_id;
+        notice.is_claimed = true;
+        notice.changed_at_ms = now_ms;
+        notice.due_at_ms = now_ms.saturating_add(command.lease_ms);
+        replace(books, *id, Some(&notice))?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Why a notice must not go out any more. An SMS that may is counted.
+fn hindrance(
+    books: &mut Draft<'_>,
+    notice: &Notice,
+    sms_max: u64,
+) -> Result<Option<&'static str>, Stop> {
+    let user = books.view().user(notice.user_id)?;
+    if !user.is_some_and(|user| may_hear(&user, notice.kind())) {
+        return Ok(Some("the account is suspended or has lost its role"));
+    }
+    let mut settings = books.view().notice_settings(notice.user_id)?;
+    if !find(&mut settings, notice.contact_id).is_ok_and(|contact| is_on(contact)) {
+        return Ok(Some("the contact was switched off or removed"));
+    }
+    let costs = notice.channel() == Channel::Sms && notice.tries == 0;
+    let is_over = costs && !quota::sms_of_pool(sms_max).try_take(books, quota::POOL)?;
+    Ok(is_over.then_some("the pool has used up its SMS of the day"))
+}
+
+pub(crate) fn note(books: &mut Draft<'_>, command: &NoteNotices) -> Result<Outcome, Stop> {
+    check_count("results in one note", command.results.len(), BATCH_MAX)?;
+    for result in &command.results {
+        let state = match result.delivery() {
+            Delivery::Unspecified => {
+                return Err(invalid("delivery", "is unknown to this program").into());
+            }
+            Delivery::Sent => NoticeState::Sent,
+            Delivery::Retry | Delivery::Postponed => NoticeState::Waiting,
+            Delivery::Refused | Delivery::Gone | Delivery::Failed => NoticeState::Failed,
+            Delivery::Unknown => NoticeState::Unknown,
+        };
+        let notice = books.view().notice(result.notice_id)?;
+        let Some(mut notice) = notice.filter(|notice| counts(notice, result)) else {
+            continue;
+        };
+        notice.set_state(state);
+        if state == NoticeState::Waiting {
+            notice.due_at_ms = result.retry_at_ms;
+        }
+        notice.is_claimed = false;
+        notice.changed_at_ms = books.time_ms;
+        notice.detail = cut(&result.detail, DETAIL_BYTES_MAX);
+        replace(books, notice.id, Some(&notice))?;
+        judge_contact(books, &notice, result.delivery())?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Whether a result is news. A late or repeated one must never bring an SMS back that may have gone out.
+fn counts(notice: &Notice, result: &NoticeResult) -> bool {
+    match result.delivery() {
+        Delivery::Sent => notice.tries > 0 && notice.state() != NoticeState::Sent,
+        _ if notice.claim_id != result.claim_id => false,
+        Delivery::Postponed => is_waiting(notice),
+        _ => notice.is_claimed || is_waiting(notice),
+    }
+}
+
+fn judge_contact(books: &mut Draft<'_>, notice: &Notice, delivery: Delivery) -> Result<(), Stop> {
+    change_settings(books, notice.user_id, |_, settings| {
+        if let Ok(contact) = find(settings, notice.contact_id) {
+            contact.refusals = match delivery {
+                Delivery::Sent => 0,
+                Delivery::Refused => contact.refusals.saturating_add(1),
+                _ => contact.refusals,
+            };
+            if is_on(contact) && (delivery == Delivery::Gone || contact.refusals >= REFUSALS_MAX) {
+                contact.set_state(ContactState::Bounced);
+            }
+        }
+        Ok(())
+    })
+}

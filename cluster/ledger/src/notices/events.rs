@@ -1,0 +1,115 @@
+//! What happens to addresses. A payout or a block leaves one small record for each followed address and
+//! is never refused for it; the followers are told later, in steps.
+
+use raftpool_proto::ledger as row;
+
+use super::outbox::{change_totals, tell};
+use crate::command::{Fact, NoticeKind, Payee};
+use crate::draft::Draft;
+use crate::key::{self, Key};
+use crate::record::keys;
+use crate::stop::Stop;
+use crate::users::addresses::owns;
+
+/// Most events that wait; further ones are dropped.
+const EVENTS_MAX: u64 = 100_000;
+/// A step ends with the event that brings it to so many users.
+const TOLD_PER_STEP: usize = 64;
+
+pub(crate) fn about(kind: NoticeKind, miner: &str, amount_atomic: u64) -> Fact {
+    Fact {
+        kind: kind.into(),
+        miner: miner.to_owned(),
+        amount_atomic,
+        ..Fact::default()
+    }
+}
+
+pub(crate) fn payout_sent(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
+    announce_payout(books, payout, NoticeKind::PayoutSent, |payee| {
+        payee.transfer_atomic
+    })
+}
+
+pub(crate) fn payout_failed(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
+    announce_payout(books, payout, NoticeKind::PayoutFailed, |payee| {
+        payee.debit_atomic
+    })
+}
+
+fn announce_payout(
+    books: &mut Draft<'_>,
+    payout: &row::Payout,
+    kind: NoticeKind,
+    amount: fn(&Payee) -> u64,
+) -> Result<(), Stop> {
+    for payee in &payout.payees {
+        let fact = Fact {
+            number: payout.id,
+            ..about(kind, &payee.address, amount(payee))
+        };
+        announce(books, fact)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn block_found(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
+    let fact = Fact {
+        worker: Some(block.worker.clone()),
+        number: block.height,
+        ..about(NoticeKind::BlockFound, &block.miner, block.expected_atomic)
+    };
+    announce(books, fact)
+}
+
+/// Changes nothing for an address without followers, and hence nothing before version 3.
+pub(crate) fn announce(books: &mut Draft<'_>, mut fact: Fact) -> Result<(), Stop> {
+    if keys(books.state(), key::followers(&fact.miner), 1)?.is_empty() {
+        return Ok(());
+    }
+    let mut outbox = books.view().outbox()?;
+    if outbox.events < EVENTS_MAX {
+        outbox.events += 1;
+        outbox.last_id = outbox.last_id.saturating_add(1);
+        fact.time_ms = books.time_ms;
+        books.put(key::event(outbox.last_id), &fact);
+    } else {
+        outbox.dropped = outbox.dropped.saturating_add(1);
+    }
+    books.put(key::outbox(), &outbox);
+    Ok(())
+}
+
+/// Makes notices of the oldest events.
+pub(crate) fn tell_followers(books: &mut Draft<'_>) -> Result<(), Stop> {
+    let read = |key: &[u8], fact: Fact| Ok((Key::<Fact>::of(key.to_vec()), fact));
+    let mut told = 0;
+    for (key, fact) in books.view().page(key::events(), TOLD_PER_STEP, read)? {
+        books.delete(key);
+        change_totals(books, |outbox| {
+            outbox.events = outbox.events.saturating_sub(1)
+        })?;
+        // Which blocks a hidden address has found is not public.
+        let is_private =
+            fact.kind() == NoticeKind::BlockFound && books.view().is_hidden(&fact.miner)?;
+        let followers = books
+            .view()
+            .users_in(key::followers(&fact.miner), usize::MAX)?;
+        for user in followers
+            .iter()
+            .filter(|user| !is_private || owns(user, &fact.miner))
+        {
+            let mut fact = fact.clone();
+            if let Some(worker) = &fact.worker {
+                let seen = books.view().user_worker(user, &fact.miner, worker)?;
+                fact.group_id = seen.and_then(|seen| seen.group_id).unwrap_or_default();
+            }
+            tell(books, user, fact)?;
+        }
+        told += followers.len();
+        if told >= TOLD_PER_STEP {
+            break;
+        }
+    }
+    Ok(())
+}

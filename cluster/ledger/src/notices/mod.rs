@@ -1,0 +1,75 @@
+//! Notices: whom a user wants told what, and the outbox that the leader works off.
+//!
+//! A fact comes from a command (`events`) or from the leader (`reports`). The `rules` say which of the
+//! user's `contacts` hear of it, the `outbox` merges and bounds, and `delivery` keeps what came of sending.
+
+pub(crate) mod contacts;
+pub(crate) mod delivery;
+pub(crate) mod events;
+mod kinds;
+pub(crate) mod outbox;
+pub(crate) mod reports;
+pub(crate) mod rules;
+pub(crate) mod verify;
+mod view;
+
+pub use contacts::{CONFIRM_WITHIN_MS, CONTACTS_MAX, WRONG_CODES_MAX};
+pub use delivery::BATCH_MAX;
+pub use kinds::{CHANNELS, KINDS, channel_name, is_mandatory, is_on_by_default, kind_name};
+pub use outbox::{FACTS_MAX, KEPT_MS, NOTICES_MAX};
+pub use reports::{FINDINGS_MAX, REPORTS_MAX, REPORTS_PER_USER_MAX};
+pub use rules::{RULES_MAX, Switch, switch};
+
+use raftpool_proto::ledger::NoticeSettings;
+
+use crate::draft::Draft;
+use crate::key;
+use crate::stop::Stop;
+use crate::text::shown;
+use crate::users::store::{recount_sealed, sealing_key};
+
+/// The one place that writes a user's settings; `change` must not come here again for the same user.
+pub(crate) fn change_settings<T>(
+    books: &mut Draft<'_>,
+    user_id: u64,
+    change: impl FnOnce(&mut Draft<'_>, &mut NoticeSettings) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let key = key::notice_settings(user_id);
+    let before = books.get_or_default(&key)?;
+    let mut settings = before.clone();
+    contacts::drop_expired(&mut settings, books.time_ms);
+    let result = change(books, &mut settings)?;
+    if settings != before {
+        recount_sealed(books, &sealing_keys(&before), &sealing_keys(&settings))?;
+        match settings == NoticeSettings::default() {
+            true => books.delete(key),
+            false => books.put(key, &settings),
+        }
+    }
+    Ok(result)
+}
+
+pub(crate) fn sealing_keys(settings: &NoticeSettings) -> Vec<u32> {
+    settings
+        .contacts
+        .iter()
+        .filter_map(|contact| sealing_key(&contact.sealed))
+        .collect()
+}
+
+pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
+    for notice in books.view().user_notices(user_id, None, usize::MAX)? {
+        outbox::replace(books, notice.id, None)?;
+    }
+    change_settings(books, user_id, |_, settings| {
+        *settings = NoticeSettings::default();
+        Ok(())
+    })?;
+    reports::forget_user(books, user_id)
+}
+
+/// Words of other programs, plain and cut: no command may fail for what they say.
+fn cut(text: &str, bytes_max: usize) -> String {
+    let text = shown(text);
+    text[..text.floor_char_boundary(bytes_max)].to_owned()
+}

@@ -1,0 +1,218 @@
+//! From a fact to notices: one for each contact that wants it, merged and bounded.
+
+use raftpool_proto::ledger::{Contact, Notice, NoticeState, Outbox, Reference, User};
+
+use super::contacts::is_on;
+use super::{change_settings, is_mandatory, switch};
+use crate::command::{Channel, Fact, NoticeKind, Role, SecurityEvent, UserState};
+use crate::draft::Draft;
+use crate::key::{self, Key};
+use crate::quota::{self, DAY_MS, HOUR_MS, Quota};
+use crate::stop::Stop;
+use crate::users::store::recounted;
+
+/// Most notices that are kept; then the oldest that is over makes room.
+pub const NOTICES_MAX: u64 = 200_000;
+/// How long a notice is kept, whatever became of it.
+pub const KEPT_MS: u64 = 7 * DAY_MS;
+/// Most facts that a notice names; further ones are counted.
+pub const FACTS_MAX: usize = 10;
+
+/// Most SMS of each sort for a user on a day.
+const SMS_PER_DAY_MAX: u64 = 5;
+
+/// Tells a user of a change of its security.
+pub(crate) fn warn(books: &mut Draft<'_>, user: &User, event: SecurityEvent) -> Result<(), Stop> {
+    let fact = Fact {
+        kind: NoticeKind::Security.into(),
+        security: event.into(),
+        ..Fact::default()
+    };
+    tell(books, user, fact)
+}
+
+/// Tells a user of a fact, as far as it wants to know. Never refuses.
+pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result<(), Stop> {
+    let kind = fact.kind();
+    if !may_hear(user, kind) {
+        return Ok(());
+    }
+    if fact.time_ms == 0 {
+        fact.time_ms = books.time_ms;
+    }
+    change_settings(books, user.id, |books, settings| {
+        let worker = fact.worker.as_deref();
+        let is_wanted = switch(settings, kind, &fact.miner, Some(fact.group_id), worker).is_on;
+        let contacts = settings.contacts.iter_mut().filter(|each| is_on(each));
+        for (place, contact) in contacts.enumerate() {
+            let is_forced = place == 0 && is_mandatory(kind);
+            if is_forced || (is_wanted && !contact.muted_kinds.contains(&fact.kind)) {
+                post(books, user.id, contact, kind, &fact)?;
+            }
+        }
+        Ok(())
+    })
+}
+
+pub(super) fn may_hear(user: &User, kind: NoticeKind) -> bool {
+    user.state() == UserState::Active && (kind != NoticeKind::Alarm || user.role() != Role::None)
+}
+
+/// Adds a fact to the contact's notice of a kind that nobody has begun to send, or to a new one.
+fn post(
+    books: &mut Draft<'_>,
+    user_id: u64,
+    contact: &mut Contact,
+    kind: NoticeKind,
+    fact: &Fact,
+) -> Result<(), Stop> {
+    let now_ms = books.time_ms;
+    let newest = contact.newest_notices.get(&kind.into());
+    let due_at_ms = match (
+        newest.map_or(Ok(None), |id| books.view().notice(*id))?,
+        kind,
+    ) {
+        (Some(open), _) if is_waiting(&open) && open.tries == 0 => return merge(books, open, fact),
+        (Some(last), NoticeKind::PayoutSent) => {
+            now_ms.max(last.changed_at_ms.saturating_add(HOUR_MS))
+        }
+        (_, NoticeKind::Overflow) => quota::next_day_ms(now_ms),
+        _ => now_ms,
+    };
+    let who = [&user_id.to_be_bytes()[..], &contact.channel.to_be_bytes()].concat();
+    if kind != NoticeKind::Overflow && !quota_of(kind, contact.channel()).try_take(books, &who)? {
+        return post(books, user_id, contact, NoticeKind::Overflow, fact);
+    }
+    let Some(id) = make_room(books)? else {
+        return count_dropped(books);
+    };
+    contact.newest_notices.insert(kind.into(), id);
+    let notice = Notice {
+        id,
+        user_id,
+        contact_id: contact.id,
+        channel: contact.channel,
+        kind: kind.into(),
+        raised_at_ms: now_ms,
+        due_at_ms,
+        ..Notice::default()
+    };
+    merge(books, notice, fact)
+}
+
+fn merge(books: &mut Draft<'_>, mut notice: Notice, fact: &Fact) -> Result<(), Stop> {
+    match notice.facts.len() < FACTS_MAX {
+        true => notice.facts.push(fact.clone()),
+        false => notice.more = notice.more.saturating_add(1),
+    }
+    notice.amount_atomic = notice.amount_atomic.saturating_add(fact.amount_atomic);
+    replace(books, notice.id, Some(&notice))
+}
+
+fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
+    let quota = match kind {
+        NoticeKind::Alarm => quota::NOTICES_OF_ALARMS,
+        NoticeKind::PayoutSent | NoticeKind::PayoutFailed | NoticeKind::BlockFound => {
+            quota::NOTICES_OF_MONEY
+        }
+        kind if is_mandatory(kind) => quota::NOTICES_OF_SECURITY,
+        _ => quota::NOTICES_OF_WORK,
+    };
+    match channel {
+        Channel::Sms => quota.at_most(SMS_PER_DAY_MAX),
+        _ => quota,
+    }
+}
+
+/// The id of a new notice; none when all places are taken by notices that wait.
+fn make_room(books: &mut Draft<'_>) -> Result<Option<u64>, Stop> {
+    let outbox = books.view().outbox()?;
+    if outbox.notices >= NOTICES_MAX {
+        let ended = books
+            .view()
+            .page(key::notices_ended(), 1, |_, notice| Ok(notice.number))?;
+        let Some(oldest) = ended.first() else {
+            return Ok(None);
+        };
+        replace(books, *oldest, None)?;
+    }
+    Ok(outbox.last_id.checked_add(1))
+}
+
+/// The one place that writes or deletes a notice, with its indexes and the totals.
+pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&Notice>) -> Result<(), Stop> {
+    let before = books.get(&key::notice(id))?;
+    let before = before.as_ref();
+    match after {
+        Some(notice) => books.put(key::notice(id), notice),
+        None => books.delete(key::notice(id)),
+    }
+    let keys = |notice: Option<&Notice>| notice.map(index_keys).unwrap_or_default();
+    books.reindex(id, keys(before), keys(after));
+    let waiting = |notice: Option<&Notice>| u64::from(notice.is_some_and(is_waiting));
+    change_totals(books, |outbox| {
+        outbox.last_id = outbox.last_id.max(id);
+        outbox.notices = recounted(
+            outbox.notices,
+            before.is_some().into(),
+            after.is_some().into(),
+        );
+        outbox.waiting = recounted(outbox.waiting, waiting(before), waiting(after));
+    })
+}
+
+pub(super) fn index_keys(notice: &Notice) -> Vec<Key<Reference>> {
+    let by_state = match is_waiting(notice) {
+        true => key::notice_due(notice.due_at_ms, notice.id),
+        false => key::notice_ended(notice.id),
+    };
+    vec![by_state, key::user_notice(notice.user_id, notice.id)]
+}
+
+pub(super) fn is_waiting(notice: &Notice) -> bool {
+    notice.state() == NoticeState::Waiting
+}
+
+pub(super) fn change_totals(
+    books: &mut Draft<'_>,
+    change: impl FnOnce(&mut Outbox),
+) -> Result<(), Stop> {
+    books.change(key::outbox(), |outbox| {
+        change(outbox);
+        Ok(())
+    })
+}
+
+pub(super) fn count_dropped(books: &mut Draft<'_>) -> Result<(), Stop> {
+    change_totals(books, |outbox| {
+        outbox.dropped = outbox.dropped.saturating_add(1)
+    })
+}
+
+/// Ends a notice without sending it.
+pub(super) fn give_up(books: &mut Draft<'_>, mut notice: Notice, why: &str) -> Result<(), Stop> {
+    notice.set_state(NoticeState::Dropped);
+    notice.is_claimed = false;
+    notice.detail = why.to_owned();
+    notice.changed_at_ms = books.time_ms;
+    replace(books, notice.id, Some(&notice))
+}
+
+pub(crate) fn forget_old(books: &mut Draft<'_>, limit: usize) -> Result<(), Stop> {
+    for id in books.view().old_notices(books.time_ms, limit)? {
+        replace(books, id, None)?;
+    }
+    Ok(())
+}
+
+/// Drops all that waits. It is done once, before the cluster serves anybody.
+pub(crate) fn begin_anew(books: &mut Draft<'_>) -> Result<(), Stop> {
+    for notice in books.view().due_notices(u64::MAX, usize::MAX)? {
+        give_up(books, notice, "the pool was restored from a backup")?;
+    }
+    if books.view().outbox()?.events > 0 {
+        books.delete_all(key::events())?;
+        change_totals(books, |outbox| outbox.events = 0)?;
+    }
+    Ok(())
+}

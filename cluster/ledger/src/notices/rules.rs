@@ -1,0 +1,135 @@
+//! Switches: which kinds a user wants for which address, group or worker, and when not.
+
+use raftpool_proto::ledger::{NoticeSettings, User};
+
+use super::{KINDS, change_settings, is_on_by_default};
+use crate::check::invalid;
+use crate::command::{Group, NoticeKind, NoticeRule, QuietHours, SetNoticeRules};
+use crate::draft::Draft;
+use crate::groups::{place_of, workers};
+use crate::stop::Stop;
+use crate::users::addresses::check_followed;
+use crate::users::check::{check_count, require};
+
+/// Most switches of a user.
+pub const RULES_MAX: usize = 200;
+
+/// What holds for one kind and one subject.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Switch {
+    /// Whether the user wants to be told.
+    pub is_on: bool,
+    /// The limit of low work or refusals; 0 for other kinds.
+    pub percent: u32,
+}
+
+/// What the narrowest rule says: that of the worker, its group, its address, the user, or the default.
+pub fn switch(
+    settings: &NoticeSettings,
+    kind: NoticeKind,
+    miner: &str,
+    group_id: Option<u64>,
+    worker: Option<&str>,
+) -> Switch {
+    let narrowness = |rule: &NoticeRule| match scope(rule) {
+        ("", None, 0) => Some(0),
+        (address, None, 0) => (address == miner).then_some(1),
+        (_, None, id) => (Some(id) == group_id).then_some(2),
+        (address, name, _) => (address == miner && name == worker).then_some(3),
+    };
+    let mut rules = [None; 4];
+    for rule in settings.rules.iter().filter(|rule| rule.kind() == kind) {
+        if let Some(place) = narrowness(rule) {
+            rules[place] = Some(rule);
+        }
+    }
+    let narrowest_first = || rules.iter().rev().flatten();
+    let percent = narrowest_first()
+        .map(|rule| rule.percent)
+        .find(|percent| *percent > 0);
+    Switch {
+        is_on: narrowest_first()
+            .next()
+            .map_or(is_on_by_default(kind), |rule| rule.is_on),
+        percent: match kind {
+            NoticeKind::LowWork => percent.unwrap_or(50),
+            NoticeKind::Refusals => percent.unwrap_or(5),
+            _ => 0,
+        },
+    }
+}
+
+pub(crate) fn set(
+    books: &mut Draft<'_>,
+    user: &User,
+    command: &SetNoticeRules,
+) -> Result<(), Stop> {
+    check_count(
+        "switches",
+        command.set.len().max(command.remove.len()),
+        RULES_MAX,
+    )?;
+    let groups = books.view().groups(user.id)?;
+    let is_same = |a: &NoticeRule, b: &NoticeRule| a.kind == b.kind && scope(a) == scope(b);
+    change_settings(books, user.id, |books, settings| {
+        let rules = &mut settings.rules;
+        rules.retain(|known| {
+            !command.replaces_all && !command.remove.iter().any(|gone| is_same(known, gone))
+        });
+        for rule in &command.set {
+            check_rule(books, user, &groups, rule)?;
+            rules.retain(|known| !is_same(known, rule));
+            rules.push(rule.clone());
+        }
+        Ok(check_count("switches", rules.len(), RULES_MAX)?)
+    })
+}
+
+pub(crate) fn set_quiet_hours(
+    books: &mut Draft<'_>,
+    user_id: u64,
+    hours: QuietHours,
+) -> Result<(), Stop> {
+    require(
+        hours.from_minute.max(hours.until_minute) < 24 * 60,
+        "quiet_hours",
+        "must be times of a day",
+    )?;
+    change_settings(books, user_id, |_, settings| {
+        settings.quiet_hours = (hours.from_minute != hours.until_minute).then_some(hours);
+        Ok(())
+    })
+}
+
+/// Drops the switches of what is gone.
+pub(crate) fn forget(
+    books: &mut Draft<'_>,
+    user_id: u64,
+    is_gone: impl Fn(&NoticeRule) -> bool,
+) -> Result<(), Stop> {
+    change_settings(books, user_id, |_, settings| {
+        settings.rules.retain(|rule| !is_gone(rule));
+        Ok(())
+    })
+}
+
+fn scope(rule: &NoticeRule) -> (&str, Option<&str>, u64) {
+    (&rule.miner, rule.worker.as_deref(), rule.group_id)
+}
+
+fn check_rule(
+    books: &Draft<'_>,
+    user: &User,
+    groups: &[Group],
+    rule: &NoticeRule,
+) -> Result<(), Stop> {
+    require(KINDS.contains(&rule.kind()), "kind", "has no switch")?;
+    require(rule.percent <= 100, "percent", "must be at most 100")?;
+    match scope(rule) {
+        ("", None, 0) => Ok(()),
+        ("", None, id) => Ok(place_of(groups, id).map(drop)?),
+        (miner, None, 0) => Ok(check_followed(user, miner)?),
+        (miner, Some(worker), 0) => workers::find(books, user, miner, worker).map(drop),
+        _ => Err(invalid("group_id", "cannot go with an address or a worker").into()),
+    }
+}

@@ -1,0 +1,52 @@
+//! Indexes and totals of notices, recomputed, and that nothing has outlived its user.
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger::Outbox;
+
+use super::outbox::{index_keys, is_waiting};
+use crate::record::{count, load};
+use crate::scan::Scan;
+use crate::{StateError, key};
+
+pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
+    let kept = scan.load(key::outbox())?;
+    let mut found = Outbox {
+        notices: 0,
+        waiting: 0,
+        reports: 0,
+        events: count(scan.state, key::events())?,
+        ..kept
+    };
+    let mut wanted = Vec::new();
+    // By user, for everybody who has anything here: reports as counted, and as found.
+    let mut users: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
+    let user_of = |key: &[u8]| key::number_after_kind(key).unwrap_or_default();
+    scan.each(key::notice_settings_after(None), |key, settings| {
+        users.insert(user_of(key), (settings.reports, 0));
+        Ok(())
+    })?;
+    scan.each(key::notices(), |_, notice| {
+        found.notices += 1;
+        found.waiting += u64::from(is_waiting(&notice));
+        found.last_id = found.last_id.max(notice.id);
+        users.entry(notice.user_id).or_default();
+        wanted.extend(index_keys(&notice).into_iter().map(|key| (key, notice.id)));
+        Ok(())
+    })?;
+    scan.each(key::all_reports(), |key, report| {
+        let id = user_of(key);
+        found.reports += 1;
+        users.entry(id).or_default().1 += 1;
+        wanted.push((key::report_end(report.until_ms, id, &report.key), id));
+        Ok(())
+    })?;
+    for (id, (counted, reports)) in users {
+        scan.check_equal("L10", || format!("reports of user {id}"), counted, reports);
+        if load(scan.state, &key::user(id))?.is_none() {
+            scan.report("L10", format!("user {id} is gone, and its notices are not"));
+        }
+    }
+    scan.check_equal("L10", || "totals of notices".into(), kept, found);
+    scan.check_indexes(key::notice_indexes(), wanted)
+}

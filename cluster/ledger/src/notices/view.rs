@@ -1,0 +1,105 @@
+//! Contacts and switches, the outbox, and its history.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger::{Notice, NoticeSettings, Outbox, Reference, Report, User};
+
+use super::KEPT_MS;
+use super::contacts::{drop_expired, is_on};
+use crate::command::UserState;
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::record::{damaged, each};
+use crate::state::Direction;
+
+/// Notices. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// Contacts, switches and quiet hours of a user.
+    pub fn notice_settings(&self, user_id: u64) -> Result<NoticeSettings> {
+        let mut settings = self
+            .load(key::notice_settings(user_id))?
+            .unwrap_or_default();
+        drop_expired(&mut settings, self.time_ms()?);
+        Ok(settings)
+    }
+
+    /// Active users with a contact that is on, in order of id, after `after`.
+    pub fn subscribers(
+        &self,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<(User, NoticeSettings)>> {
+        let mut found = Vec::new();
+        let range = key::notice_settings_after(after);
+        each(self.state, range, Direction::Ascending, |key, settings| {
+            if found.len() >= limit {
+                return Ok(ControlFlow::Break(()));
+            }
+            if settings.contacts.iter().any(is_on) {
+                let id = key::number_after_kind(key).ok_or_else(|| damaged("key of a user"))?;
+                let user = self
+                    .user(id)?
+                    .filter(|user| user.state() == UserState::Active);
+                found.extend(user.map(|user| (user, settings)));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(found)
+    }
+
+    /// All notices together.
+    pub fn outbox(&self) -> Result<Outbox> {
+        Ok(self.load(key::outbox())?.unwrap_or_default())
+    }
+
+    /// One notice.
+    pub fn notice(&self, id: u64) -> Result<Option<Notice>> {
+        self.load(key::notice(id))
+    }
+
+    /// Notices that wait and are due, the longest due first.
+    pub fn due_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<Notice>> {
+        self.page(key::notices_due_until(now_ms), limit, |_, id| {
+            self.notice_at(id)
+        })
+    }
+
+    /// Notices of a user, newest first, below the id `before`.
+    pub fn user_notices(
+        &self,
+        user_id: u64,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<Notice>> {
+        let range = key::user_notices_below(user_id, before);
+        self.page_back(range, limit, |_, id| self.notice_at(id))
+    }
+
+    /// What leaders have reported to a user and not ended, in order of key.
+    pub fn reports(&self, user_id: u64) -> Result<Vec<Report>> {
+        self.page(key::reports(user_id), usize::MAX, |_, report| Ok(report))
+    }
+
+    /// Ids of notices that need not be kept any more.
+    pub(crate) fn old_notices(&self, now_ms: u64, limit: usize) -> Result<Vec<u64>> {
+        let mut ids = Vec::new();
+        each(
+            self.state,
+            key::notices(),
+            Direction::Ascending,
+            |_, notice| {
+                if ids.len() >= limit || now_ms.saturating_sub(notice.raised_at_ms) < KEPT_MS {
+                    return Ok(ControlFlow::Break(()));
+                }
+                ids.push(notice.id);
+                Ok(ControlFlow::Continue(()))
+            },
+        )?;
+        Ok(ids)
+    }
+
+    fn notice_at(&self, id: Reference) -> Result<Notice> {
+        self.notice(id.number)?
+            .ok_or_else(|| damaged("notice of an index"))
+    }
+}

@@ -1,0 +1,172 @@
+//! Operators: users with a role, and the one table of which role may give which command.
+//!
+//! A bare command comes from a node or its admin socket and may do anything. One from the panel is
+//! wrapped with its session, so that a session or role that ended after the click lets nothing through.
+
+mod manage;
+
+pub use manage::{OPERATORS_MAX, action_name};
+pub(crate) use manage::{create, manage};
+
+use raftpool_proto::ledger::{self as row, User};
+
+use crate::audits::audit;
+use crate::check::{check_reason, invalid};
+use crate::command::command::Body;
+use crate::command::manage_user::Action;
+use crate::command::{ByOperator, Command, CredentialKind, Role, Settings};
+use crate::draft::Draft;
+use crate::stop::Stop;
+use crate::users::check::require;
+use crate::users::{credentials, is_stepped_up, store};
+use crate::{Outcome, UserRejection, commands};
+
+/// Every role, the least first.
+pub const ROLES: [Role; 5] = [
+    Role::None,
+    Role::Viewer,
+    Role::Support,
+    Role::Cashier,
+    Role::Owner,
+];
+
+/// The least role that may give a command in the panel; none when no role may.
+pub fn role_needed(body: &Body) -> Option<Role> {
+    match body {
+        Body::HoldAddress(_) | Body::BanWorker(_) | Body::LiftBan(_) | Body::RevokeToken(_) => {
+            Some(Role::Support)
+        }
+        // These say what the chain did, or that the books were restored.
+        Body::PausePayouts(pause)
+            if pause.until_reconciled
+                || pause.unexplained_nonce > 0
+                || !pause.executed_tx_hash.is_empty() =>
+        {
+            None
+        }
+        Body::PausePayouts(pause) if pause.paused => Some(Role::Support),
+        Body::PausePayouts(_)
+        | Body::ApprovePayout(_)
+        | Body::RejectPayout(_)
+        | Body::ReleasePayout(_)
+        | Body::AcknowledgeBlock(_)
+        | Body::SetMinerPreferences(_)
+        | Body::MakeToken(_)
+        | Body::RequireToken(_) => Some(Role::Cashier),
+        Body::ChangeSettings(_) | Body::MoveFunds(_) => Some(Role::Owner),
+        Body::SettleBlock(block) if !block.reason.is_empty() => Some(Role::Owner),
+        Body::ManageUser(command) => match command.action.as_ref()? {
+            Action::Activate(_)
+            | Action::Suspend(_)
+            | Action::Unlock(_)
+            | Action::RemoveFactors(_)
+            | Action::EndCredentials(_) => Some(Role::Support),
+            Action::SetRole(_) | Action::Delete(_) => Some(Role::Owner),
+            // Who could set it could act under another's name.
+            Action::SetPassword(_) => None,
+        },
+        _ => None,
+    }
+}
+
+/// Name of a role in the API and on the command line.
+pub fn role_name(role: Role) -> &'static str {
+    match role {
+        Role::None => "none",
+        Role::Viewer => "viewer",
+        Role::Support => "support",
+        Role::Cashier => "cashier",
+        Role::Owner => "owner",
+    }
+}
+
+/// The role of this name, in any case of letters.
+pub fn role_of_name(name: &str) -> Option<Role> {
+    ROLES
+        .into_iter()
+        .find(|role| role_name(*role).eq_ignore_ascii_case(name.trim()))
+}
+
+/// A command as the panel gives it; its author must be the name of the session's user.
+pub fn by_operator(session_hash: &[u8], body: Body) -> Body {
+    wrap(session_hash, None, body)
+}
+
+/// The same, refused unless the settings are still those that the operator saw.
+pub fn by_operator_seeing(session_hash: &[u8], seen: Settings, body: Body) -> Body {
+    wrap(session_hash, Some(Box::new(seen)), body)
+}
+
+fn wrap(session_hash: &[u8], seen_settings: Option<Box<Settings>>, body: Body) -> Body {
+    let command = Command {
+        body: Some(body),
+        ..Command::default()
+    };
+    Body::ByOperator(Box::new(ByOperator {
+        session_hash: session_hash.to_vec(),
+        command: Some(Box::new(command)),
+        seen_settings,
+    }))
+}
+
+pub(crate) fn act(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    command: &ByOperator,
+) -> Result<Outcome, Stop> {
+    let body = command
+        .command
+        .as_ref()
+        .and_then(|inner| inner.body.as_ref());
+    let body = body.ok_or_else(|| invalid("command", "is missing"))?;
+    let (operator, session) = credentials::bearer(books, &command.session_hash)?;
+    if session.kind() != CredentialKind::PanelSession {
+        return Err(UserRejection::SessionOver.into());
+    }
+    check_role(books, &operator, body)?;
+    if !is_stepped_up(&session, books.time_ms) {
+        return Err(UserRejection::StepUpNeeded.into());
+    }
+    require(
+        books.author == operator.name,
+        "author",
+        "must be the name of the session's account",
+    )?;
+    check_reason(commands::reason(body).map_or("", String::as_str))?;
+    let is_as_seen = command
+        .seen_settings
+        .as_deref()
+        .is_none_or(|seen| seen == settings);
+    require(
+        is_as_seen,
+        "settings",
+        "have been changed meanwhile: look at them again",
+    )?;
+    store::save(books, &operator)?;
+    if let Body::BanWorker(ban) = body {
+        audit(
+            books,
+            &ban.reason,
+            row::audit::Change::WorkerBanned(ban.clone()),
+        );
+    }
+    commands::run(books, body)
+}
+
+fn check_role(books: &Draft<'_>, operator: &User, body: &Body) -> Result<(), Stop> {
+    let at_least = |role| {
+        (operator.role() >= role)
+            .then_some(())
+            .ok_or(UserRejection::RoleNeeded(role))
+    };
+    at_least(role_needed(body).ok_or(UserRejection::SocketOnly)?)?;
+    if let Body::ManageUser(command) = body {
+        if command.user_id == operator.id {
+            return Err(UserRejection::OwnAccount.into());
+        }
+        if store::find(books, command.user_id)?.role() != Role::None {
+            at_least(Role::Owner)?;
+        }
+    }
+    Ok(())
+}

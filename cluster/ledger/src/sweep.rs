@@ -1,0 +1,37 @@
+//! The leader's housekeeping, in steps so small that no share waits for one.
+
+use crate::command::Sweep;
+use crate::draft::Draft;
+use crate::notices::{events, outbox, reports};
+use crate::quota::DAY_MS;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::keys;
+use crate::stop::Stop;
+use crate::{Outcome, key, users};
+
+/// Most old records of each kind that one step forgets.
+const FORGOTTEN_MAX: usize = 256;
+
+pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
+    outbox::forget_old(books, FORGOTTEN_MAX)?;
+    reports::forget_old(books, FORGOTTEN_MAX)?;
+    let old = key::counts_before(books.time_ms / DAY_MS);
+    for count in keys(books.state(), old, FORGOTTEN_MAX)? {
+        books.delete(count);
+    }
+    events::tell_followers(books)?;
+    users::life::review(books)?;
+    Ok(Outcome::Done)
+}
+
+/// Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// Whether a `Sweep` that is proposed at this time has anything to do.
+    pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
+        Ok(self.outbox()?.events > 0
+            || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
+            || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()
+            || !keys(self.state, key::counts_before(now_ms / DAY_MS), 1)?.is_empty()
+            || !self.old_notices(now_ms, 1)?.is_empty())
+    }
+}

@@ -1,0 +1,139 @@
+//! What a user changes of its own, and with which credential.
+
+use raftpool_proto::ledger::{Credential, User};
+
+use super::check::check_label;
+use super::credentials::{self, is_session, is_stepped_up};
+use super::{addresses, life, proof, secrets, store};
+use crate::check::invalid;
+use crate::command::ByUser;
+use crate::command::by_user::Change;
+use crate::command::command::Body;
+use crate::draft::Draft;
+use crate::notices::{contacts, rules};
+use crate::quota::{CHANGES, GUARDED_CHANGES};
+use crate::stop::Stop;
+use crate::{Outcome, UserRejection, groups};
+
+/// The command by which the bearer of a credential changes something.
+pub fn by_user(credential_hash: &[u8], change: Change) -> Body {
+    Body::ByUser(ByUser {
+        credential_hash: credential_hash.to_vec(),
+        change: Some(change),
+    })
+}
+
+pub(crate) fn change(books: &mut Draft<'_>, command: &ByUser) -> Result<Outcome, Stop> {
+    let change = command
+        .change
+        .as_ref()
+        .ok_or_else(|| invalid("change", "is missing"))?;
+    let (mut user, credential) = credentials::bearer(books, &command.credential_hash)?;
+    admit(books, &user, &credential, change)?;
+    carry_out(books, &mut user, credential.id, change)?;
+    Ok(Outcome::Done)
+}
+
+/// What a change needs.
+#[derive(PartialEq, PartialOrd)]
+enum Need {
+    Token,
+    Session,
+    StepUp,
+}
+
+/// Refuses a credential that is not enough, and counts the change. What shuts out a thief is not counted,
+/// or apart from what the thief can use up.
+fn admit(
+    books: &mut Draft<'_>,
+    user: &User,
+    credential: &Credential,
+    change: &Change,
+) -> Result<(), Stop> {
+    let (need, quota) = match change {
+        Change::Touch(_) => return Ok(()),
+        Change::UnfollowAddress(miner) if addresses::owns(user, miner) => {
+            (Need::StepUp, Some(GUARDED_CHANGES))
+        }
+        Change::SetTimeZone(_)
+        | Change::FollowAddress(_)
+        | Change::UnfollowAddress(_)
+        | Change::MakeGroup(_)
+        | Change::ChangeGroup(_)
+        | Change::DeleteGroup(_)
+        | Change::ChangeWorkers(_)
+        | Change::ClearWorkers(_)
+        | Change::SetNoticeRules(_)
+        | Change::SetQuietHours(_) => (Need::Token, Some(CHANGES)),
+        Change::StepUp(_) | Change::EndCredential(_) | Change::EndOtherSessions(_) => {
+            (Need::Session, None)
+        }
+        Change::ChangeContact(_) => (Need::Session, Some(CHANGES)),
+        Change::SetPassword(_) | Change::DeleteUser(_) => (Need::StepUp, None),
+        Change::SetTotp(_)
+        | Change::RemoveTotp(_)
+        | Change::SetRecoveryCodes(_)
+        | Change::AddPasskey(_)
+        | Change::RemovePasskey(_)
+        | Change::MakeCredential(_)
+        | Change::OwnAddress(_)
+        | Change::AddContact(_)
+        | Change::RemoveContact(_) => (Need::StepUp, Some(GUARDED_CHANGES)),
+    };
+    if !is_session(credential) && (credential.is_read_only || need > Need::Token) {
+        return Err(UserRejection::SessionNeeded.into());
+    }
+    if need == Need::StepUp && !is_stepped_up(credential, books.time_ms) {
+        return Err(UserRejection::StepUpNeeded.into());
+    }
+    quota.map_or(Ok(()), |quota| quota.take(books, &user.id.to_be_bytes()))
+}
+
+fn carry_out(
+    books: &mut Draft<'_>,
+    user: &mut User,
+    bearer: u64,
+    change: &Change,
+) -> Result<(), Stop> {
+    match change {
+        Change::Touch(_) => {}
+        Change::SetTimeZone(zone) => {
+            check_label("time_zone", zone)?;
+            user.time_zone.clone_from(zone);
+        }
+        Change::FollowAddress(follow) => addresses::follow(books, user, follow)?,
+        Change::UnfollowAddress(miner) => addresses::unfollow(books, user, miner)?,
+        Change::OwnAddress(proof) => addresses::own(books, user, proof)?,
+        Change::MakeGroup(group) => groups::make(books, user, group)?,
+        Change::ChangeGroup(group) => groups::change(books, user, group)?,
+        Change::DeleteGroup(id) => groups::delete(books, user, *id)?,
+        Change::ChangeWorkers(workers) => groups::workers::change(books, user, workers)?,
+        Change::ClearWorkers(clear) => groups::workers::clear(books, user, clear)?,
+        Change::SetNoticeRules(set) => rules::set(books, user, set)?,
+        Change::SetQuietHours(hours) => rules::set_quiet_hours(books, user.id, *hours)?,
+        Change::AddContact(contact) => contacts::add(books, user.id, contact)?,
+        Change::ChangeContact(contact) => contacts::change(books, user.id, contact)?,
+        Change::RemoveContact(id) => contacts::remove(books, user.id, *id)?,
+        Change::StepUp(given) => {
+            proof::prove(user, given, books.time_ms)?;
+            for each in user.credentials.iter_mut().filter(|each| each.id == bearer) {
+                each.proved_at_ms = books.time_ms;
+            }
+        }
+        Change::MakeCredential(new) => credentials::make(books, user, new)?,
+        Change::EndCredential(id) => {
+            let place = user.credentials.iter().position(|each| each.id == *id);
+            let place = place.ok_or(UserRejection::Unknown("session, token or link"))?;
+            user.credentials.remove(place);
+        }
+        Change::EndOtherSessions(_) => credentials::end_sessions(user, Some(bearer)),
+        Change::SetPassword(sealed) => secrets::set_password(books, user, sealed, Some(bearer))?,
+        Change::SetTotp(totp) => secrets::set_totp(books, user, totp, bearer)?,
+        Change::RemoveTotp(_) => secrets::remove_totp(books, user)?,
+        Change::SetRecoveryCodes(codes) => secrets::factors_changed(books, user, Some(codes))?,
+        Change::AddPasskey(passkey) => secrets::add_passkey(books, user, passkey)?,
+        Change::RemovePasskey(id) => secrets::remove_passkey(books, user, id)?,
+        Change::DeleteUser(_) => return life::delete(books, user),
+    }
+    store::save(books, user)
+}

@@ -1,0 +1,75 @@
+//! What the fields of users' commands may hold.
+
+use crate::check::invalid;
+use crate::text::is_plain;
+use crate::{Rejection, UserRejection};
+
+/// Most bytes of what a user calls something.
+pub const LABEL_BYTES_MAX: usize = 64;
+/// Most bytes of a sealed value.
+pub const SEALED_BYTES_MAX: usize = 4_096;
+
+/// A name as it is kept: without blanks around it, in small letters.
+///
+/// # Errors
+/// When it cannot be a name.
+pub fn user_name(typed: &str) -> Result<String, Rejection> {
+    let name = typed.trim().to_ascii_lowercase();
+    check_name(&name)?;
+    Ok(name)
+}
+
+pub(super) fn check_name(name: &str) -> Result<(), Rejection> {
+    let is_letter = |each: char| each.is_ascii_lowercase() || each.is_ascii_digit();
+    let is_good = (3..=32).contains(&name.len())
+        && name.starts_with(is_letter)
+        && name
+            .chars()
+            .all(|each| is_letter(each) || "._-".contains(each));
+    let problem = "must be 3 to 32 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit";
+    require(is_good, "name", problem)
+}
+
+pub(crate) fn require(is_good: bool, field: &'static str, problem: &str) -> Result<(), Rejection> {
+    is_good.then_some(()).ok_or_else(|| invalid(field, problem))
+}
+
+pub(crate) fn check_id(field: &'static str, id: u64) -> Result<(), Rejection> {
+    require(id > 0, field, "must be above 0")
+}
+
+pub(crate) fn check_label(field: &'static str, label: &str) -> Result<(), Rejection> {
+    let problem = "must be one line of at most 64 bytes, without characters that nobody sees";
+    require(
+        label.len() <= LABEL_BYTES_MAX && is_plain(label),
+        field,
+        problem,
+    )
+}
+
+pub(crate) fn check_bytes(field: &'static str, bytes: &[u8], max: usize) -> Result<(), Rejection> {
+    match (1..=max).contains(&bytes.len()) {
+        true => Ok(()),
+        false => Err(invalid(field, format!("must be 1 to {max} bytes long"))),
+    }
+}
+
+pub(crate) fn check_sealed(field: &'static str, sealed: &[u8]) -> Result<(), Rejection> {
+    check_bytes(field, sealed, SEALED_BYTES_MAX)
+}
+
+/// Refuses that there are `count` of something.
+pub(crate) fn check_count(
+    what: &'static str,
+    count: usize,
+    max: usize,
+) -> Result<(), UserRejection> {
+    check_total(what, count as u64, max as u64)
+}
+
+/// The same for what a record counts.
+pub(crate) fn check_total(what: &'static str, count: u64, max: u64) -> Result<(), UserRejection> {
+    (count <= max)
+        .then_some(())
+        .ok_or(UserRejection::TooMany { what, max })
+}

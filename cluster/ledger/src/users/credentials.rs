@@ -1,0 +1,169 @@
+//! Sessions, API tokens and read-only links: random texts that the books know by their hashes.
+
+use raftpool_proto::ledger::{Credential, User};
+
+use super::check::{check_count, check_label, check_sealed, require};
+use crate::check::check_hash;
+use crate::command::{CredentialKind, NewCredential, Role};
+use crate::draft::Draft;
+use crate::quota::{DAY_MS, HOUR_MS};
+use crate::stop::Stop;
+use crate::text::is_plain;
+use crate::tokens::TOKEN_ENDING_BYTES_MAX;
+use crate::{UserRejection, key};
+
+/// How long after a proof a session may do what is guarded.
+pub const STEP_UP_MS: u64 = 5 * 60_000;
+/// Longest life of a session.
+pub const SESSION_TIME_MAX_MS: u64 = 30 * DAY_MS;
+/// Longest life of a session of the panel.
+pub const PANEL_SESSION_TIME_MAX_MS: u64 = 12 * HOUR_MS;
+/// Most sessions of each kind that a user has.
+pub const SESSIONS_MAX: usize = 8;
+/// Most API tokens of a user, and most links.
+pub const TOKENS_MAX: usize = 16;
+
+/// What the hash is for; another use of the same bytes has another hash.
+const HASH_CONTEXT: &str = "raftpool 2026-12 user's credential";
+
+/// The hash that a session, token, link or recovery code is known by.
+pub fn credential_hash(text: &str) -> [u8; 32] {
+    blake3::derive_key(HASH_CONTEXT, text.as_bytes())
+}
+
+/// The id of the credential with this hash.
+pub fn credential_id(hash: &[u8]) -> u64 {
+    hash.first_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+/// Whether a credential has neither expired nor been idle too long.
+pub fn is_open(credential: &Credential, now_ms: u64) -> bool {
+    let idle_ms = now_ms.saturating_sub(credential.used_at_ms);
+    (credential.expires_at_ms == 0 || now_ms < credential.expires_at_ms)
+        && (credential.idle_ms == 0 || idle_ms < credential.idle_ms)
+}
+
+/// Whether it is a session whose newest proof is recent.
+pub fn is_stepped_up(credential: &Credential, now_ms: u64) -> bool {
+    is_session(credential) && now_ms.saturating_sub(credential.proved_at_ms) <= STEP_UP_MS
+}
+
+pub(crate) fn is_session(credential: &Credential) -> bool {
+    matches!(
+        credential.kind(),
+        CredentialKind::Session | CredentialKind::PanelSession
+    )
+}
+
+/// Who a command comes from. The use is noted in the user, whom the caller saves.
+pub(crate) fn bearer(books: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential), Stop> {
+    let found = books.view().authenticate(hash, books.time_ms)?;
+    let (mut user, credential) = found.ok_or(UserRejection::SessionOver)?;
+    user.active_at_ms = books.time_ms;
+    for each in user.credentials.iter_mut().filter(|each| each.hash == hash) {
+        each.used_at_ms = books.time_ms;
+    }
+    Ok((user, credential))
+}
+
+/// Ends the sessions of both kinds, but for that of one id.
+pub(crate) fn end_sessions(user: &mut User, kept: Option<u64>) {
+    user.credentials
+        .retain(|each| !is_session(each) || Some(each.id) == kept);
+}
+
+pub(super) fn open_session(
+    books: &Draft<'_>,
+    user: &mut User,
+    new: &NewCredential,
+) -> Result<(), Stop> {
+    let mut session = checked(books, user, new)?;
+    require(is_session(&session), "kind", "must be that of a session")?;
+    require(
+        new.expires_at_ms > 0,
+        "expires_at_ms",
+        "must be given for a session",
+    )?;
+    let life_ms = match (new.kind(), user.role()) {
+        (CredentialKind::PanelSession, Role::None) => {
+            return Err(UserRejection::RoleNeeded(Role::Viewer).into());
+        }
+        (CredentialKind::PanelSession, _) => PANEL_SESSION_TIME_MAX_MS,
+        _ => SESSION_TIME_MAX_MS,
+    };
+    session.expires_at_ms = new.expires_at_ms.min(books.time_ms.saturating_add(life_ms));
+    session.proved_at_ms = books.time_ms;
+    let same = || user.credentials.iter().filter(|each| each.kind == new.kind);
+    if same().count() >= SESSIONS_MAX {
+        let idlest = same()
+            .min_by_key(|each| each.used_at_ms)
+            .map(|each| each.id);
+        user.credentials.retain(|each| Some(each.id) != idlest);
+    }
+    user.credentials.push(session);
+    Ok(())
+}
+
+/// Makes an API token or a link.
+pub(super) fn make(books: &Draft<'_>, user: &mut User, new: &NewCredential) -> Result<(), Stop> {
+    let is_link = new.kind() == CredentialKind::ReadLink;
+    require(
+        is_link || new.kind() == CredentialKind::ApiToken,
+        "kind",
+        "must be that of a token or link",
+    )?;
+    if has(user, new) {
+        return Ok(());
+    }
+    let mut credential = checked(books, user, new)?;
+    credential.is_read_only |= is_link;
+    user.credentials.push(credential);
+    let same = user.credentials.iter().filter(|each| each.kind == new.kind);
+    let what = if is_link { "links" } else { "API tokens" };
+    Ok(check_count(what, same.count(), TOKENS_MAX)?)
+}
+
+/// Whether it was made before, by a command whose answer was lost.
+pub(super) fn has(user: &User, new: &NewCredential) -> bool {
+    user.credentials
+        .iter()
+        .any(|each| each.hash == new.hash && each.kind == new.kind)
+}
+
+/// The record of a new credential; those that are over make room.
+fn checked(books: &Draft<'_>, user: &mut User, new: &NewCredential) -> Result<Credential, Stop> {
+    let now_ms = books.time_ms;
+    check_hash("hash", &new.hash)?;
+    check_label("label", &new.label)?;
+    let is_ending = new.ending.len() <= TOKEN_ENDING_BYTES_MAX && is_plain(&new.ending);
+    require(is_ending, "ending", "must be at most 4 bytes of plain text")?;
+    require(
+        new.expires_at_ms == 0 || new.expires_at_ms > now_ms,
+        "expires_at_ms",
+        "must be in the future",
+    )?;
+    if !new.sealed_origin.is_empty() {
+        check_sealed("sealed_origin", &new.sealed_origin)?;
+    }
+    let id = credential_id(&new.hash);
+    user.credentials.retain(|each| is_open(each, now_ms));
+    if books.get(&key::credential(&new.hash))?.is_some()
+        || user.credentials.iter().any(|each| each.id == id)
+    {
+        return Err(UserRejection::Exists("credential").into());
+    }
+    Ok(Credential {
+        id,
+        kind: new.kind,
+        hash: new.hash.clone(),
+        label: new.label.clone(),
+        ending: new.ending.clone(),
+        made_at_ms: now_ms,
+        expires_at_ms: new.expires_at_ms,
+        idle_ms: new.idle_ms,
+        used_at_ms: now_ms,
+        proved_at_ms: 0,
+        sealed_origin: new.sealed_origin.clone(),
+        is_read_only: new.is_read_only,
+    })
+}

@@ -1,0 +1,128 @@
+//! How users come and go.
+
+use raftpool_proto::ledger::User;
+
+use super::check::{check_id, check_label, check_name, check_sealed, check_total};
+use super::{credentials, store};
+use crate::check::check_hash;
+use crate::command::{RegisterUser, Registration, Role, Settings, UserState};
+use crate::draft::Draft;
+use crate::quota::{self, DAY_MS};
+use crate::stop::Stop;
+use crate::{Outcome, UserRejection, groups, key, notices};
+
+/// With so many users nobody can register; operators can still be made.
+pub const USERS_MAX: u64 = 100_000;
+/// A user without a role is deleted after so long without a log-in, a change, or work of an address.
+pub const IDLE_MS: u64 = 365 * DAY_MS;
+/// The same for one that follows no address.
+pub const IDLE_WITHOUT_ADDRESS_MS: u64 = 30 * DAY_MS;
+
+/// Most users that one step looks at.
+const REVIEWED_MAX: usize = 32;
+
+pub(crate) fn register(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    command: &RegisterUser,
+) -> Result<Outcome, Stop> {
+    let state = match settings.registration() {
+        Registration::Open => UserState::Active,
+        Registration::Approved => UserState::Pending,
+        Registration::Closed => return Err(UserRejection::RegistrationClosed.into()),
+    };
+    let Some(mut user) = new(
+        books,
+        command.user_id,
+        &command.name,
+        &command.sealed_password,
+    )?
+    else {
+        return Ok(Outcome::Done);
+    };
+    check_hash("network_hash", &command.network_hash)?;
+    check_label("time_zone", &command.time_zone)?;
+    let users = books.view().user_totals()?.users;
+    check_total("accounts in this pool", users.saturating_add(1), USERS_MAX)?;
+    quota::USERS_OF_NETWORK.take(books, &command.network_hash)?;
+    quota::USERS_OF_POOL.take(books, quota::POOL)?;
+    user.set_state(state);
+    user.time_zone.clone_from(&command.time_zone);
+    if let (Some(session), UserState::Active) = (&command.session, state) {
+        credentials::open_session(books, &mut user, session)?;
+    }
+    store::save(books, &user)?;
+    Ok(Outcome::Done)
+}
+
+/// A user that is not saved yet; none when the same command has made it before.
+pub(crate) fn new(
+    books: &Draft<'_>,
+    id: u64,
+    name: &str,
+    sealed_password: &[u8],
+) -> Result<Option<User>, Stop> {
+    check_id("user_id", id)?;
+    check_name(name)?;
+    check_sealed("sealed_password", sealed_password)?;
+    if let Some(known) = books.view().user_by_name(name)? {
+        return match known.id == id && known.sealed_password == sealed_password {
+            true => Ok(None),
+            false => Err(UserRejection::NameTaken.into()),
+        };
+    }
+    if books.get(&key::user(id))?.is_some() {
+        return Err(UserRejection::Exists("account").into());
+    }
+    Ok(Some(User {
+        id,
+        name: name.to_owned(),
+        sealed_password: sealed_password.to_vec(),
+        registered_at_ms: books.time_ms,
+        active_at_ms: books.time_ms,
+        review_at_ms: books.time_ms.saturating_add(IDLE_WITHOUT_ADDRESS_MS),
+        generation: books.view().user_totals()?.generation,
+        ..User::default()
+    }))
+}
+
+/// Deletes a user with all that is its own. Its addresses go on as before.
+pub(crate) fn delete(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
+    store::replace(books, user.id, None)?;
+    groups::forget_user(books, user)?;
+    notices::forget_user(books, user.id)
+}
+
+/// Looks at the users whose turn it is. A deletion may be large, so it ends the step.
+pub(crate) fn review(books: &mut Draft<'_>) -> Result<(), Stop> {
+    let now_ms = books.time_ms;
+    for mut user in books
+        .view()
+        .users_in(key::user_reviews_until(now_ms), REVIEWED_MAX)?
+    {
+        let idle_at_ms = idle_at_ms(books, &user)?;
+        if idle_at_ms <= now_ms && user.role() == Role::None {
+            return delete(books, &user);
+        }
+        user.review_at_ms = now_ms.saturating_add(IDLE_WITHOUT_ADDRESS_MS);
+        if idle_at_ms > now_ms {
+            user.review_at_ms = user.review_at_ms.min(idle_at_ms);
+        }
+        store::save(books, &user)?;
+        // Lets go of contacts that were never confirmed.
+        notices::change_settings(books, user.id, |_, _| Ok(()))?;
+    }
+    Ok(())
+}
+
+fn idle_at_ms(books: &Draft<'_>, user: &User) -> Result<u64, Stop> {
+    if user.addresses.is_empty() {
+        return Ok(user.active_at_ms.saturating_add(IDLE_WITHOUT_ADDRESS_MS));
+    }
+    let mut newest_ms = user.active_at_ms;
+    for address in &user.addresses {
+        let miner = books.get_or_default(&key::miner(&address.miner))?;
+        newest_ms = newest_ms.max(miner.last_share_ms);
+    }
+    Ok(newest_ms.saturating_add(IDLE_MS))
+}

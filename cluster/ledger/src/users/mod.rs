@@ -1,0 +1,33 @@
+//! Users: the accounts of people, a layer above addresses on which no share and no payout depends.
+//!
+//! A node checks passwords, codes and signatures, because the books cannot open what is sealed. The
+//! books judge what depends on order: whether a session is still open, a code still unused, a password
+//! still the same. Whatever passes on one node at one place of the log thus passes on all.
+
+pub(crate) mod addresses;
+mod changes;
+pub(crate) mod check;
+pub(crate) mod credentials;
+pub(crate) mod life;
+mod proof;
+pub(crate) mod rejection;
+pub(crate) mod secrets;
+pub(crate) mod store;
+pub(crate) mod verify;
+mod view;
+
+pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, followed};
+pub use changes::by_user;
+pub(crate) use changes::change;
+pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, user_name};
+pub use credentials::{
+    PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,
+    credential_hash, credential_id, is_open, is_stepped_up,
+};
+pub(crate) use life::register;
+pub use life::{IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
+pub use proof::{has_second_factor, locked_until_ms};
+pub(crate) use proof::{log_in, note_failure};
+pub(crate) use secrets::reset_password;
+pub use secrets::{PASSKEYS_MAX, RECOVERY_CODES_MAX};
+pub(crate) use store::begin_anew;

@@ -1,0 +1,122 @@
+//! The one place that writes a user's record, and with it the indexes and totals that follow from it.
+
+use raftpool_proto::ledger::{Reference, User};
+
+use crate::UserRejection;
+use crate::command::{Role, UserState};
+use crate::draft::Draft;
+use crate::key::{self, Key};
+use crate::stop::Stop;
+
+pub(crate) fn find(books: &Draft<'_>, id: u64) -> Result<User, Stop> {
+    Ok(books
+        .view()
+        .user(id)?
+        .ok_or(UserRejection::Unknown("account"))?)
+}
+
+pub(crate) fn check_active(user: &User) -> Result<(), UserRejection> {
+    match user.state() {
+        UserState::Active => Ok(()),
+        UserState::Pending => Err(UserRejection::Pending),
+        UserState::Suspended => Err(UserRejection::Suspended),
+    }
+}
+
+pub(crate) fn save(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
+    replace(books, user.id, Some(user))
+}
+
+/// Writes or deletes a user. Every way to lose an owner leads through here, so here the last one stays.
+pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&User>) -> Result<(), Stop> {
+    let before = books.get(&key::user(id))?;
+    let before = before.as_ref();
+    match after {
+        Some(user) => books.put(key::user(id), user),
+        None => books.delete(key::user(id)),
+    }
+    let keys = |user: Option<&User>| user.map(index_keys).unwrap_or_default();
+    books.reindex(id, keys(before), keys(after));
+    let ids = |user: Option<&User>| user.map(sealing_keys).unwrap_or_default();
+    recount_sealed(books, &ids(before), &ids(after))?;
+    let counts = |user: Option<&User>| user.map_or((0, 0), |user| (1, user.worker_choices));
+    let (gone, come) = (counts(before), counts(after));
+    if gone != come {
+        books.change(key::user_totals(), |totals| {
+            totals.users = recounted(totals.users, gone.0, come.0);
+            totals.worker_choices = recounted(totals.worker_choices, gone.1, come.1);
+            Ok(())
+        })?;
+    }
+    let is_owner = |user: &User| user.role() == Role::Owner && user.state() == UserState::Active;
+    let is_one_less = before.is_some_and(is_owner) && !after.is_some_and(is_owner);
+    if is_one_less && !books.view().operators()?.iter().any(is_owner) {
+        return Err(UserRejection::LastOwner.into());
+    }
+    Ok(())
+}
+
+/// A count that is no money: should it ever be wrong, a full scan says so, and no node stops for it.
+pub(crate) fn recounted(count: u64, gone: u64, come: u64) -> u64 {
+    count.saturating_sub(gone).saturating_add(come)
+}
+
+/// Every key by which a user is found.
+pub(super) fn index_keys(user: &User) -> Vec<Key<Reference>> {
+    let mut keys = vec![
+        key::user_name(&user.name),
+        key::user_review(user.review_at_ms, user.id),
+    ];
+    keys.extend(
+        user.credentials
+            .iter()
+            .map(|each| key::credential(&each.hash)),
+    );
+    for address in &user.addresses {
+        keys.push(key::follower(&address.miner, user.id));
+        keys.extend(address.is_owned.then(|| key::owning_user(&address.miner)));
+    }
+    keys.extend((user.role() != Role::None).then(|| key::operator(&user.name)));
+    keys.extend((user.state() == UserState::Pending).then(|| key::pending_user(&user.name)));
+    keys
+}
+
+pub(super) fn sealing_keys(user: &User) -> Vec<u32> {
+    let sealed = [&user.sealed_password[..], &user.sealed_totp[..]];
+    sealed.into_iter().filter_map(sealing_key).collect()
+}
+
+/// Id of the key that something is sealed with.
+pub(crate) fn sealing_key(sealed: &[u8]) -> Option<u32> {
+    sealed.first_chunk().copied().map(u32::from_be_bytes)
+}
+
+/// Keeps track of which keys the nodes need.
+pub(crate) fn recount_sealed(
+    books: &mut Draft<'_>,
+    gone: &[u32],
+    come: &[u32],
+) -> Result<(), Stop> {
+    if gone == come {
+        return Ok(());
+    }
+    books.change(key::user_totals(), |totals| {
+        for (ids, less, more) in [(gone, 1, 0), (come, 0, 1)] {
+            for id in ids {
+                let count = totals.sealing_keys.entry(*id).or_default();
+                *count = recounted(*count, less, more);
+            }
+        }
+        totals.sealing_keys.retain(|_, count| *count > 0);
+        Ok(())
+    })
+}
+
+/// Ends every credential and every link to reset a password, by one record however many users there are.
+pub(crate) fn begin_anew(books: &mut Draft<'_>) -> Result<(), Stop> {
+    if let Some(mut totals) = books.get(&key::user_totals())? {
+        totals.generation = totals.generation.saturating_add(1);
+        books.put(key::user_totals(), &totals);
+    }
+    Ok(())
+}

@@ -1,0 +1,33 @@
+//! Indexes and totals of users, recomputed.
+
+use raftpool_proto::ledger::UserTotals;
+
+use super::store::{index_keys, sealing_keys};
+use crate::scan::Scan;
+use crate::{StateError, key, notices};
+
+pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
+    let kept = scan.load(key::user_totals())?;
+    let mut found = UserTotals {
+        generation: kept.generation,
+        ..UserTotals::default()
+    };
+    let (mut wanted, mut sealed) = (Vec::new(), Vec::new());
+    scan.each(key::users(), |_, user| {
+        found.users += 1;
+        found.worker_choices = found.worker_choices.saturating_add(user.worker_choices);
+        found.generation = found.generation.max(user.generation);
+        wanted.extend(index_keys(&user).into_iter().map(|key| (key, user.id)));
+        sealed.extend(sealing_keys(&user));
+        Ok(())
+    })?;
+    scan.each(key::notice_settings_after(None), |_, settings| {
+        sealed.extend(notices::sealing_keys(&settings));
+        Ok(())
+    })?;
+    for id in sealed {
+        *found.sealing_keys.entry(id).or_default() += 1;
+    }
+    scan.check_equal("L10", || "totals of users".into(), kept, found);
+    scan.check_indexes(key::user_indexes(), wanted)
+}

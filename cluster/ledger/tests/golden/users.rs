@@ -1,0 +1,125 @@
+//! One command of each kind about users. They are 200 seconds apart, so a proof lasts for one command.
+
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::manage_user::Action;
+use raftpool_ledger::command::*;
+use raftpool_ledger::testing::*;
+
+pub fn story() -> Vec<Body> {
+    [account(), notices(), operators()].concat()
+}
+
+fn step_up() -> Body {
+    as_user(
+        "s",
+        Change::StepUp(Proof {
+            has_password: true,
+            ..Proof::default()
+        }),
+    )
+}
+
+fn account() -> Vec<Body> {
+    let proof = AddressProof {
+        miner: "b".into(),
+        owner_session_hash: vec![3; 32],
+    };
+    let link = sample_credential(CredentialKind::ReadLink, "link");
+    vec![
+        register_user(1, "farm", "s"),
+        as_user("s", Change::OwnAddress(proof)),
+        follow_address("s", "a"),
+        make_group("s", 1, "hall", &["h"]),
+        place_workers("s", 1, "a", &["w"]),
+        step_up(),
+        as_user("s", Change::MakeCredential(link)),
+        step_up(),
+        add_contact("s", 1, Channel::Email, b"mailbox"),
+        confirm_contact(1, 1),
+        switch_notices("s", NoticeKind::BlockFound, true),
+        Body::CountMessage(CountMessage {
+            user_id: 1,
+            contact_id: 1,
+            is_reset: true,
+            network_hash: vec![1; 32],
+            sms_per_day_max: 0,
+        }),
+        Body::ResetPassword(ResetPassword {
+            user_id: 1,
+            sealed_password: b"another".to_vec(),
+            by: Some(reset_password::By::ContactId(1)),
+            ..ResetPassword::default()
+        }),
+        Body::NoteFailedLogIn(NoteFailedLogIn {
+            user_id: 1,
+            is_code: false,
+        }),
+    ]
+}
+
+fn notices() -> Vec<Body> {
+    let fact = Fact {
+        kind: NoticeKind::WorkerSilent.into(),
+        miner: "a".into(),
+        worker: Some("w".into()),
+        ..Fact::default()
+    };
+    let finding = Finding {
+        user_id: 1,
+        key: b"silent".to_vec(),
+        fact: Some(fact),
+        ..Finding::default()
+    };
+    let result = NoticeResult {
+        notice_id: 1,
+        claim_id: 7,
+        delivery: Delivery::Sent.into(),
+        ..NoticeResult::default()
+    };
+    vec![
+        Body::RaiseNotices(RaiseNotices {
+            term: 1,
+            findings: vec![finding],
+        }),
+        Body::ClaimNotices(ClaimNotices {
+            term: 1,
+            claim_id: 7,
+            notice_ids: vec![1, 2],
+            lease_ms: 60_000,
+            sms_per_day_max: 0,
+        }),
+        Body::NoteNotices(NoteNotices {
+            results: vec![result],
+        }),
+        record_block([10; 32], 70, sample_share("a", 10, 100)),
+        settle_block([10; 32], 10_000, 80),
+        sweep(),
+        Body::Unsubscribe(Unsubscribe {
+            user_id: 1,
+            contact_id: 1,
+        }),
+    ]
+}
+
+fn operators() -> Vec<Body> {
+    let settings = Settings {
+        registration: Registration::Approved.into(),
+        payout_two_approvals: true,
+        ..sample_settings()
+    };
+    let preferences = SetMinerPreferences {
+        miner: "b".into(),
+        payout_threshold_atomic: 1_600,
+        scheme: 0,
+        reason: "golden".into(),
+    };
+    vec![
+        create_user(2, "golden", Role::Cashier),
+        log_in(2, CredentialKind::PanelSession, "panel"),
+        as_operator("panel", Body::SetMinerPreferences(preferences)),
+        manage_user(2, Action::SetRole(Role::Owner.into())),
+        change_settings(settings),
+        register_user(3, "waiting", "none"),
+    ]
+}

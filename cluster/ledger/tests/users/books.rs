@@ -1,0 +1,313 @@
+//! Books with a clock, and the commands that several subjects need.
+
+pub use raftpool_ledger::UserRejection::*;
+pub use raftpool_ledger::command::by_user::Change;
+pub use raftpool_ledger::command::command::Body;
+pub use raftpool_ledger::command::manage_user::Action;
+pub use raftpool_ledger::command::*;
+pub use raftpool_ledger::testing::*;
+pub use raftpool_ledger::view::{ContactState, Notice, NoticeState};
+pub use raftpool_ledger::{Outcome, Rejection};
+
+use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::users::credential_hash;
+use raftpool_ledger::view::{LedgerView, User};
+use raftpool_ledger::{EntryContext, apply, compose, verify};
+
+pub const MINUTE_MS: u64 = 60_000;
+pub const HOUR_MS: u64 = 60 * MINUTE_MS;
+pub const DAY_MS: u64 = 24 * HOUR_MS;
+
+#[derive(Clone)]
+pub struct Books {
+    pub state: MemoryState,
+    pub now_ms: u64,
+    pub author: String,
+    pub index: u64,
+}
+
+impl Books {
+    /// With work of the miners `a` and `b`.
+    pub fn before_version_3() -> Self {
+        let mut books = Self {
+            state: MemoryState::default(),
+            now_ms: DAY_MS,
+            author: "test".into(),
+            index: 0,
+        };
+        books.done(change_settings(sample_settings()));
+        books.work("a", &["w"]);
+        books.work("b", &["w"]);
+        books
+    }
+
+    /// User 1, `farm`, has the session `s` and follows `a`.
+    pub fn new() -> Self {
+        let mut books = Self::before_version_3();
+        books.done(finalize_version(1));
+        books.done(register_user(1, "farm", "s"));
+        books.done(follow_address("s", "a"));
+        books
+    }
+
+    /// And has contact 1.
+    pub fn with_contact(channel: Channel) -> Self {
+        let mut books = Self::new();
+        books.done(add_contact("s", 1, channel, b"first"));
+        books.done(confirm_contact(1, 1));
+        books
+    }
+
+    pub fn run(&mut self, body: Body) -> Outcome {
+        self.index += 1;
+        let entry = EntryContext {
+            index: self.index,
+            term: 1,
+        };
+        let mut overlay = Overlay::new(&self.state);
+        let outcome = apply(
+            &mut overlay,
+            entry,
+            &compose(&self.author, self.now_ms, body),
+        )
+        .unwrap();
+        let changes = overlay.into_changes();
+        self.state.commit(changes);
+        outcome
+    }
+
+    #[track_caller]
+    pub fn done(&mut self, body: Body) {
+        assert_eq!(self.run(body), Outcome::Done);
+    }
+
+    #[track_caller]
+    pub fn refused(&mut self, body: Body, why: impl Into<Rejection>) {
+        assert_eq!(self.run(body), Outcome::Rejected(why.into()));
+    }
+
+    #[track_caller]
+    pub fn invalid(&mut self, body: Body, wanted: &str) {
+        match self.run(body) {
+            Outcome::Rejected(Rejection::Invalid { field, .. }) => assert_eq!(field, wanted),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// How many of the commands numbered from 100 on go through before a bound refuses one.
+    #[track_caller]
+    pub fn room_for(&mut self, mut body: impl FnMut(&mut Self, u64) -> Body) -> u64 {
+        for count in 0..3_000 {
+            let body = body(self, 100 + count);
+            match self.run(body) {
+                Outcome::Done => {}
+                Outcome::Rejected(Rejection::User(TooMany { .. } | TooOften { .. })) => {
+                    return count;
+                }
+                other => panic!("{other:?}"),
+            }
+        }
+        panic!("no bound")
+    }
+
+    pub fn view(&self) -> LedgerView<'_> {
+        LedgerView::new(&self.state)
+    }
+
+    pub fn user(&self) -> User {
+        self.view().user(1).unwrap().unwrap()
+    }
+
+    pub fn is_open(&self, credential: &str) -> bool {
+        self.view()
+            .authenticate(&hash(credential), self.now_ms)
+            .unwrap()
+            .is_some()
+    }
+
+    /// The present password of user 1.
+    pub fn password(&self) -> Proof {
+        Proof {
+            secrets_version: self.user().secrets_version,
+            has_password: true,
+            ..Proof::default()
+        }
+    }
+
+    /// Those of user 1, newest first.
+    pub fn notices(&self) -> Vec<Notice> {
+        self.view().user_notices(1, None, usize::MAX).unwrap()
+    }
+
+    /// Registers one more user, whose session is its name.
+    pub fn join(&mut self, id: u64) -> String {
+        let name = format!("user{id}");
+        self.done(register_user(id, &name, &name));
+        name
+    }
+
+    pub fn work(&mut self, miner: &str, workers: &[&str]) {
+        let share = |worker: &&str| Share {
+            worker: (*worker).into(),
+            ..sample_share(miner, 1, 1_000_000)
+        };
+        let outcome = self.run(credit_shares(
+            self.index,
+            workers.iter().map(share).collect(),
+        ));
+        assert!(
+            matches!(outcome, Outcome::SharesCredited { .. }),
+            "{outcome:?}"
+        );
+    }
+
+    /// What a signature of the wallet gives.
+    pub fn sign(&mut self, miner: &str) -> AddressProof {
+        let session = hash(&self.index.to_string());
+        self.done(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: miner.into(),
+            session_hash: session.clone(),
+            challenge: session[..16].to_vec(),
+            expires_at_ms: self.now_ms + MINUTE_MS,
+        }));
+        AddressProof {
+            miner: miner.into(),
+            owner_session_hash: session,
+        }
+    }
+
+    pub fn own(&mut self, session: &str, miner: &str) {
+        let proof = self.sign(miner);
+        self.done(as_user(session, Change::OwnAddress(proof)));
+    }
+
+    /// Reserves a payout of 2,000 to `a`, of which 1,990 arrive.
+    pub fn reserve(&mut self, payout_id: u64) {
+        let share = Share {
+            scheme: Scheme::Solo.into(),
+            ..sample_share("a", 1, 100)
+        };
+        let block = [payout_id as u8; 32];
+        self.done(record_block(block, payout_id, share));
+        self.done(settle_block(block, 10_000, payout_id));
+        let payee = Payee {
+            address: "a".into(),
+            debit_atomic: 2_000,
+            transfer_atomic: 1_990,
+        };
+        self.done(Body::ReservePayout(ReservePayout {
+            payout_id,
+            nonce: payout_id,
+            payees: vec![payee],
+            term: 1,
+            pool_fee_budget_atomic: 0,
+        }));
+    }
+
+    /// Sweeps until nothing is due; how many steps that took.
+    pub fn sweep(&mut self) -> u32 {
+        let mut steps = 0;
+        while self.view().is_sweep_due(self.now_ms).unwrap() {
+            self.done(sweep());
+            steps += 1;
+            assert!(steps < 100, "it never ends");
+        }
+        steps
+    }
+}
+
+impl Drop for Books {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            assert_eq!(verify(&self.state).unwrap(), []);
+        }
+    }
+}
+
+pub fn hash(text: &str) -> Vec<u8> {
+    credential_hash(text).to_vec()
+}
+
+/// By the first session of user 1.
+pub fn change(change: Change) -> Body {
+    as_user("s", change)
+}
+
+pub fn make_credential(kind: CredentialKind, text: &str) -> Body {
+    change(Change::MakeCredential(sample_credential(kind, text)))
+}
+
+pub fn begin_anew() -> Body {
+    Body::BeginAnew(BeginAnew {
+        version: 3,
+        reason: "test".into(),
+    })
+}
+
+pub fn hold(miner: &str, is_held: bool) -> Body {
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        is_held,
+        reason: "test".into(),
+    })
+}
+
+pub fn sign_payout(payout_id: u64) -> Body {
+    Body::SignPayout(SignPayout {
+        payout_id,
+        tx_hash: vec![payout_id as u8; 32],
+        tx: vec![1],
+        fee_atomic: 10,
+        reference_topoheight: 1,
+        term: 1,
+    })
+}
+
+/// Of user 1, about a worker of `a`, whose name is the key.
+pub fn finding(kind: NoticeKind, worker: &str) -> Finding {
+    let fact = Fact {
+        kind: kind.into(),
+        miner: "a".into(),
+        worker: Some(worker.into()),
+        ..Fact::default()
+    };
+    Finding {
+        user_id: 1,
+        key: worker.into(),
+        fact: Some(fact),
+        keep_ms: 0,
+        is_end: kind == NoticeKind::WorkerBack,
+    }
+}
+
+pub fn raise(findings: Vec<Finding>) -> Body {
+    Body::RaiseNotices(RaiseNotices { term: 1, findings })
+}
+
+pub fn silent(worker: &str) -> Body {
+    raise(vec![finding(NoticeKind::WorkerSilent, worker)])
+}
+
+/// For a minute, in a pool of four SMS a day.
+pub fn claim(notice_id: u64, claim_id: u64) -> Body {
+    Body::ClaimNotices(ClaimNotices {
+        term: 1,
+        claim_id,
+        notice_ids: vec![notice_id],
+        lease_ms: MINUTE_MS,
+        sms_per_day_max: 4,
+    })
+}
+
+/// What is tried again is due at once.
+pub fn note(notice_id: u64, claim_id: u64, delivery: Delivery) -> Body {
+    let result = NoticeResult {
+        notice_id,
+        claim_id,
+        delivery: delivery.into(),
+        ..NoticeResult::default()
+    };
+    Body::NoteNotices(NoteNotices {
+        results: vec![result],
+    })
+}

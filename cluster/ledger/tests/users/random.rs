@@ -1,0 +1,222 @@
+//! Random commands of a few users, among them repeated and damaged ones, with a full scan after each.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use prost::Message;
+use raftpool_ledger::notices::{CHANNELS, KINDS};
+use raftpool_ledger::{command_name, verify};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{Rng, SeedableRng};
+
+use crate::books::*;
+
+struct Story {
+    books: Books,
+    random: StdRng,
+    /// The newest session of each user.
+    sessions: BTreeMap<u64, String>,
+}
+
+impl Story {
+    fn pick<T: Clone>(&mut self, among: &[T]) -> T {
+        among.choose(&mut self.random).unwrap().clone()
+    }
+
+    fn next(&mut self) -> Body {
+        let user_id = self.pick(&[1, 2, 3]);
+        let session = self.sessions.get(&user_id).cloned().unwrap_or_default();
+        let fresh = format!("session {}", self.books.index);
+        let Some(user) = self.books.view().user(user_id).unwrap() else {
+            self.sessions.insert(user_id, fresh.clone());
+            let name = format!("user{user_id}");
+            return self.pick(&[
+                register_user(user_id, &name, &fresh),
+                create_user(user_id, &name, Role::Owner),
+            ]);
+        };
+        self.books.author.clone_from(&user.name);
+        let totp_step = if user.sealed_totp.is_empty() {
+            0
+        } else {
+            user.totp_step + 1
+        };
+        let proof = Proof {
+            secrets_version: user.secrets_version,
+            has_password: true,
+            totp_step,
+            ..Proof::default()
+        };
+        match self.random.random_range(0..20) {
+            0..3 => {
+                let kind = if user.role() == Role::None {
+                    CredentialKind::Session
+                } else {
+                    CredentialKind::PanelSession
+                };
+                let session = Some(sample_credential(kind, &fresh));
+                self.sessions.insert(user_id, fresh);
+                Body::LogIn(LogIn {
+                    user_id,
+                    proof: Some(proof),
+                    session,
+                })
+            }
+            3..12 => self.common(user_id, &session),
+            12..17 => self.by_leader(user_id),
+            _ => self.rare(user_id, &session, proof),
+        }
+    }
+
+    fn common(&mut self, user_id: u64, session: &str) -> Body {
+        let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
+        let (channel, kind, is_on) = (
+            self.pick(&CHANNELS[..2]),
+            self.pick(&KINDS),
+            self.random.random(),
+        );
+        self.pick(&[
+            follow_address(session, miner),
+            make_group(session, id, miner, &[miner]),
+            place_workers(session, id, miner, &["w"]),
+            add_contact(session, id, channel, &self.books.index.to_le_bytes()),
+            confirm_contact(user_id, id),
+            switch_notices(session, kind, is_on),
+            as_operator(session, hold(miner, is_on)),
+            manage_user(user_id, Action::Activate(true)),
+            Body::CountMessage(CountMessage {
+                user_id,
+                contact_id: id,
+                is_reset: is_on,
+                network_hash: hash(session),
+                sms_per_day_max: 9,
+            }),
+        ])
+    }
+
+    fn by_leader(&mut self, user_id: u64) -> Body {
+        let finding = Finding {
+            user_id,
+            keep_ms: MINUTE_MS,
+            ..finding(self.pick(&KINDS), self.pick(&["w", "x"]))
+        };
+        let mut notices = self.books.view().user_notices(user_id, None, 3).unwrap();
+        notices.push(Notice::default());
+        let notice = self.pick(&notices);
+        let delivery = Delivery::try_from(self.random.random_range(1..8)).unwrap();
+        self.pick(&[
+            sweep(),
+            raise(vec![finding]),
+            claim(notice.id, self.books.index),
+            note(notice.id, notice.claim_id, delivery),
+        ])
+    }
+
+    fn rare(&mut self, user_id: u64, session: &str, proof: Proof) -> Body {
+        let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
+        let sealed = self.books.index.to_le_bytes().to_vec();
+        let signed = self.books.sign(miner);
+        let by = self.pick(&[
+            reset_password::By::ContactId(id),
+            reset_password::By::Address(signed.clone()),
+        ]);
+        let role = self.random.random_range(0..5);
+        let action = self.pick(&[
+            Action::Suspend(true),
+            Action::Delete(true),
+            Action::RemoveFactors(true),
+        ]);
+        self.pick(&[
+            as_user(session, Change::OwnAddress(signed)),
+            as_user(session, Change::UnfollowAddress(miner.into())),
+            as_user(session, Change::DeleteGroup(id)),
+            as_user(session, Change::RemoveContact(id)),
+            as_user(
+                session,
+                Change::SetTotp(SetTotp {
+                    sealed_secret: sealed.clone(),
+                    ..SetTotp::default()
+                }),
+            ),
+            manage_user(user_id, Action::SetRole(role)),
+            manage_user(user_id, action),
+            Body::NoteFailedLogIn(NoteFailedLogIn {
+                user_id,
+                is_code: id == 1,
+            }),
+            Body::Unsubscribe(Unsubscribe {
+                user_id,
+                contact_id: id,
+            }),
+            Body::ResetPassword(ResetPassword {
+                user_id,
+                secrets_version: proof.secrets_version,
+                sealed_password: sealed,
+                by: Some(by),
+                proof: Some(proof),
+            }),
+        ])
+    }
+
+    /// The same kind of command with one wrong byte, if that can be read.
+    fn damaged(&mut self, body: Body) -> Body {
+        let mut bytes = Vec::new();
+        body.encode(&mut bytes);
+        let place = self.random.random_range(0..bytes.len());
+        bytes[place] = self.random.random();
+        let read = Command::decode(&bytes[..])
+            .ok()
+            .and_then(|command| command.body);
+        read.filter(|read| command_name(read) == command_name(&body))
+            .unwrap_or(body)
+    }
+}
+
+/// Names of the commands that went through.
+fn tell(seed: u64) -> BTreeSet<&'static str> {
+    println!("seed {seed}");
+    let mut story = Story {
+        books: Books::new(),
+        random: StdRng::seed_from_u64(seed),
+        sessions: BTreeMap::new(),
+    };
+    story.books.reserve(1);
+    let money = story.books.view().accounts().unwrap();
+    let (mut done, mut log, mut had_owner) = (BTreeSet::new(), vec![sweep()], false);
+    for _ in 0..3_000 {
+        story.books.now_ms += match story.random.random_range(0..150) {
+            0 => story.pick(&[1, 1, 8, 100]) * DAY_MS,
+            _ => 8_000,
+        };
+        let body = story.next();
+        let body = match story.random.random_range(0..300) {
+            0 => begin_anew(),
+            1..30 => story.pick(&log[log.len().saturating_sub(20)..]),
+            30..60 => story.damaged(body),
+            _ => body,
+        };
+        let books = &mut story.books;
+        if books.run(body.clone()) == Outcome::Done {
+            done.insert(command_name(&body));
+        }
+        assert_eq!(verify(&books.state).unwrap(), [], "{body:?}");
+        assert_eq!(books.view().accounts().unwrap(), money, "{body:?}");
+        let operators = books.view().operators().unwrap();
+        let has_owner = operators
+            .iter()
+            .any(|each| (each.role(), each.state()) == (Role::Owner, UserState::Active));
+        assert!(has_owner || !had_owner, "{body:?}");
+        had_owner = has_owner;
+        log.push(body);
+    }
+    story.books.sweep();
+    done
+}
+
+#[test]
+fn random_commands_keep_every_index_right_an_owner_in_place_and_money_untouched() {
+    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
+    let done = BTreeSet::from_iter((seed..seed + 5).flat_map(tell));
+    // The fifteen about users, and the restore.
+    assert_eq!(done.len(), 16, "{done:?}");
+}
