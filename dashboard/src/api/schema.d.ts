@@ -3564,7 +3564,7 @@ export interface components {
       kind: components["schemas"]["NoticeKind"];
       /**
        * Format: int32
-       * @description The limit of low work or of refusals, 1 to 100; null: the default.
+       * @description The limit of low work or of refusals, 1 to 100; null: that of the next wider rule.
        */
       percent?: number | null;
       /** @description A worker of that address. */

@@ -176,7 +176,7 @@ pub struct NoticeRule {
     pub group: Option<u64>,
     /// Whether it is sent; null takes the rule away.
     pub is_on: Option<bool>,
-    /// The limit of low work or of refusals, 1 to 100; null: the default.
+    /// The limit of low work or of refusals, 1 to 100; null: that of the next wider rule.
     pub percent: Option<u32>,
 }
 

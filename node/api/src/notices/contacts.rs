@@ -30,7 +30,7 @@ use crate::reading::At;
     path = "/api/v1/account/contacts",
     tag = "notices",
     responses((status = 200, description = "As of the index it names", body = At<Contacts>)),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn contacts(asked: Asked, caller: Caller) -> Result<Response, Problem> {
     caller.session_only()?;
@@ -55,7 +55,7 @@ pub(super) async fn contacts(asked: Asked, caller: Caller) -> Result<Response, P
     tag = "notices",
     request_body = AddContact,
     responses((status = 201, description = "It waits for its code", body = ContactAdded)),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn add_contact(
     _: Asked,
@@ -86,7 +86,7 @@ pub(super) async fn add_contact(
     tag = "notices",
     params(OfContact),
     responses((status = 200, description = "What became of it", body = Sending)),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn send_contact_code(
     Named(id): Named<OfContact>,
@@ -110,7 +110,7 @@ pub(super) async fn send_contact_code(
     params(OfContact),
     request_body = ConfirmContact,
     responses((status = 204, description = "Done")),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn confirm_contact(
     Named(id): Named<OfContact>,
@@ -137,7 +137,7 @@ pub(super) async fn confirm_contact(
     tag = "notices",
     params(OfContact),
     responses((status = 200, description = "What became of it", body = Sending)),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn test_contact(
     Named(id): Named<OfContact>,
@@ -172,7 +172,7 @@ pub(super) async fn test_contact(
     params(OfContact),
     request_body = ChangeContact,
     responses((status = 204, description = "Done")),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn change_contact(
     Named(id): Named<OfContact>,
@@ -207,7 +207,7 @@ pub(super) async fn change_contact(
     tag = "notices",
     params(OfContact),
     responses((status = 204, description = "Done")),
-    security(("account" = []))
+    security(("cookie" = []))
 )]
 pub(super) async fn remove_contact(
     Named(id): Named<OfContact>,

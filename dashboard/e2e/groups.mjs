@@ -1,0 +1,100 @@
+// A miner who follows an address groups its workers and has notices sent to a mailbox.
+import assert from "node:assert/strict";
+import { button, dialog, field, link, logOut, sendPassword } from "./person.mjs";
+import { json, until } from "./pool.mjs";
+
+const MAILBOX = "farm@example.org";
+
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+const row = (page, panel, hasText) => region(page, panel).getByRole("row").filter({ hasText });
+const choice = (within, name) => within.getByRole("combobox", { name, exact: true });
+
+/** `page` is logged in as "farm", which follows `address` with the workers garage and cellar. */
+export async function groupSteps({ page, world, address, look }) {
+  const workers = () => json(`${world.pool.api(1)}/api/v1/miners/${address}/workers`);
+  await until("both workers", async () => (await workers())?.items.length >= 2, 120_000);
+  await groupWorkers(page, look);
+  assert.ok(!JSON.stringify(await workers()).includes("boiler"), "a private name is public");
+  await addMailbox(page, world);
+  await chooseNotices(page);
+  await hearOfLogIn(page, world);
+  await look(page, "account_notices");
+  await unsubscribe(page, world);
+}
+
+async function submit(page, name) {
+  await button(dialog(page), name).click();
+  await dialog(page).waitFor({ state: "hidden" });
+}
+
+async function groupWorkers(page, look) {
+  await link(page, "Groups").click();
+  await button(page, "New group").click();
+  await field(page, "Name").fill("Home");
+  await field(page, "Names begin with").fill("GAR*, shed-");
+  await submit(page, "Create group");
+  await row(page, "Workers", "garage").getByText("Home").waitFor();
+
+  await button(page, "Name cellar").click();
+  await field(page, "Private name").fill("By the <b>boiler</b>");
+  await submit(page, "Save");
+  await field(page, "Select cellar").check();
+  await choice(page, "Move to").selectOption({ label: "Home" });
+  await look(page, "account_groups");
+  await button(page, "Move").click();
+  await row(page, "Workers", "By the <b>boiler</b>").getByText("Home").waitFor();
+
+  await link(region(page, "Groups"), "Home").click();
+  await page.getByText("2 of 2").waitFor();
+  await region(page, "Earnings").getByText("Today so far").waitFor();
+  await look(page, "account_group");
+}
+
+async function addMailbox(page, world) {
+  await link(page, "Notices").click();
+  await button(page, "Add contact").click();
+  await choice(page, "Send by").selectOption("mail");
+  await field(page, "E-mail address").fill(` ${MAILBOX} `);
+  await submit(page, "Send code");
+  await field(page, "Code from the message").fill(
+    await world.mailbox.find(MAILBOX, /\d{4}-\d{4}(?= is)/),
+  );
+  await button(page, "Confirm").click();
+  await button(page, "Send a test").click();
+  await world.mailbox.find(MAILBOX, /It works/);
+  await region(page, "Contacts").getByText("Sent", { exact: true }).waitFor();
+}
+
+async function chooseNotices(page) {
+  await field(page, "Hashrate low").click();
+  await choice(page, "Limit of Hashrate low").waitFor();
+  await button(page, "Add exception").click();
+  await dialog(page).getByText("Group", { exact: true }).click();
+  await submit(page, "Save");
+  await choice(page, "Time zone").selectOption("Europe/Berlin");
+  await field(page, "Quiet hours").click();
+  await button(region(page, "Time"), "Save").click();
+  await region(page, "Time").getByText("Saved").waitFor();
+}
+
+async function hearOfLogIn(page, world) {
+  await logOut(page);
+  await sendPassword(page, "farm");
+  await link(page, "Notices").click();
+  await world.mailbox.find(MAILBOX, /account\/security/);
+  await page.reload();
+  await row(page, "History", "New log-in").getByText("Sent").waitFor({ timeout: 90_000 });
+  await region(page, "Exceptions").getByText("Group Home").waitFor();
+  assert.equal(await choice(page, "Time zone").inputValue(), "Europe/Berlin");
+  assert.equal(await field(page, "From").inputValue(), "22:00");
+  assert.ok(await field(page, "Hashrate low").isChecked());
+}
+
+async function unsubscribe(page, world) {
+  const path = await world.mailbox.find(MAILBOX, /\/api\/v1\/account\/unsubscribe\/[\w-]+/, "head");
+  await page.goto(new URL(path, page.url()).href);
+  await button(page, "Stop notices").click();
+  await page.getByRole("heading", { name: "Notices are stopped" }).waitFor();
+  await link(page, "Choose notices in your account").click();
+  await button(page, "Switch on").waitFor();
+}

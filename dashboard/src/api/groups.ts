@@ -1,0 +1,93 @@
+// An account's groups and workers: the questions, and the changes.
+
+import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
+import { poolNow } from "@/lib/clock";
+import { dataOf, doneOf } from "./client";
+import { privateClient as client } from "./private";
+import type { SeriesStep } from "./queries";
+import type { components, operations } from "./schema";
+
+type Schemas = components["schemas"];
+export type Group = Schemas["Group"];
+export type GroupPrefix = Schemas["GroupPrefix"];
+export type GroupFigures = Schemas["GroupFigures"];
+export type AccountWorker = Schemas["At_Page_AccountWorker"]["items"][number];
+export type WorkersChange = Omit<Schemas["ChangeWorkers"], "workers">;
+export type WorkersWanted = NonNullable<operations["account_workers"]["parameters"]["query"]>;
+/** One address of the account, or all of them. */
+export type Within = { address?: string };
+
+/** Stands for the workers that are in no group. */
+export const UNGROUPED = 0;
+export const PREFIXES_MAX = 16;
+
+const GROUPS = "/api/v1/account/groups";
+const WORKERS = "/api/v1/account/workers";
+const WORKERS_PER_CHANGE_MAX = 1_000;
+const FIGURES_EVERY_MS = 30_000;
+const HISTORY_EVERY_MS = 300_000;
+
+export const groupsQuery = (within: Within = {}) =>
+  queryOptions({
+    queryKey: ["account", "groups", within],
+    queryFn: ({ signal }) => dataOf(client.GET(GROUPS, { params: { query: within }, signal })),
+    refetchInterval: FIGURES_EVERY_MS,
+  });
+
+export const groupSeriesQuery = (id: number, within: Within, step: SeriesStep, length_ms: number) =>
+  queryOptions({
+    queryKey: ["account", "group", id, within, "series", step, length_ms],
+    queryFn: ({ signal }) => {
+      const query = { ...within, step, since_ms: Math.floor(poolNow() - length_ms) };
+      return dataOf(
+        client.GET(`${GROUPS}/{id}/series`, { params: { path: { id }, query }, signal }),
+      );
+    },
+    placeholderData: keepPreviousData,
+    refetchInterval: HISTORY_EVERY_MS,
+  });
+
+export const groupEarningsQuery = (id: number, within: Within) =>
+  queryOptions({
+    queryKey: ["account", "group", id, within, "earnings"],
+    queryFn: ({ signal }) => {
+      const params = { path: { id }, query: within };
+      return dataOf(client.GET(`${GROUPS}/{id}/earnings`, { params, signal }));
+    },
+    refetchInterval: HISTORY_EVERY_MS,
+  });
+
+export const accountWorkersQuery = (wanted: WorkersWanted) =>
+  infiniteQueryOptions({
+    queryKey: ["account", "workers", wanted],
+    initialPageParam: null as string | null,
+    queryFn: ({ pageParam, signal }) => {
+      const query = { limit: 100, ...wanted, ...(pageParam !== null && { after: pageParam }) };
+      return dataOf(client.GET(WORKERS, { params: { query }, signal }));
+    },
+    getNextPageParam: (page) => page.next_after,
+    placeholderData: keepPreviousData,
+    refetchInterval: FIGURES_EVERY_MS,
+  });
+
+/** Changes a group, or without an id makes one. */
+export function saveGroup(id: number | undefined, body: { name: string; prefixes: GroupPrefix[] }) {
+  if (id === undefined) return doneOf(client.POST(GROUPS, { body }));
+  return doneOf(client.PATCH(`${GROUPS}/{id}`, { params: { path: { id } }, body }));
+}
+
+export const deleteGroup = (id: number) =>
+  doneOf(client.DELETE(`${GROUPS}/{id}`, { params: { path: { id } } }));
+
+export async function changeWorkers(all: readonly AccountWorker[], change: WorkersChange) {
+  for (let from = 0; from < all.length; from += WORKERS_PER_CHANGE_MAX) {
+    const some = all.slice(from, from + WORKERS_PER_CHANGE_MAX);
+    const workers = some.map(({ address, name }) => ({ address, worker: name }));
+    await doneOf(client.PATCH(WORKERS, { body: { workers, ...change } }));
+  }
+}
+
+export function clearWorkers(within: Within, silent_ms: number) {
+  const body = { ...within, silent_since_ms: Math.floor(poolNow() - silent_ms) };
+  return doneOf(client.PUT(`${WORKERS}/cleared`, { body }));
+}

@@ -1,0 +1,152 @@
+import { useQuery } from "@tanstack/react-query";
+import { useNavigate, useSearch } from "@tanstack/react-router";
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import {
+  deleteGroup,
+  type Group,
+  type GroupFigures,
+  groupSeriesQuery,
+  UNGROUPED,
+  type Within,
+} from "@/api/groups";
+import { useIsReadOnly } from "@/api/private";
+import { worker } from "@/lib/messages";
+import { groups as words } from "@/lib/messages/groups";
+import { formatCount, formatPercent, hashrate } from "@/lib/number";
+import { RANGE_SERIES, type Range } from "@/lib/range";
+import { refusedOf } from "@/lib/worker";
+import { State } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { RangeButtons } from "@/ui/chart/range";
+import { Dialog } from "@/ui/dialog";
+import { Form } from "@/ui/form";
+import { Loaded, Panel } from "@/ui/panel";
+import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-chart";
+import { StatSheet } from "@/ui/stat";
+import { When } from "@/ui/when";
+import { EarningsPanel } from "./earnings-panel";
+import { GroupForm } from "./group-form";
+import { Prefixes, Working } from "./groups-panel";
+
+/** The node adds up every worker's spans: a larger group asks for longer ones. */
+const FINE_CHART_WORKERS_MAX = 400;
+const COARSER = { ten_minutes: "hour", hour: "day", day: "day" } as const;
+
+/** One group, as a worker's page shows a worker. */
+export function GroupDetail({ group, within }: { group: Group; within: Within }) {
+  const { figures } = group;
+  const { columns } = words;
+  const canChange = !useIsReadOnly() && group.id !== UNGROUPED;
+  return (
+    <>
+      <div className="flex flex-wrap items-center justify-between gap-3">
+        <div className="flex min-w-0 flex-wrap items-center gap-2">
+          <h2 className="text-xl font-semibold [overflow-wrap:anywhere]">{group.name}</h2>
+          <Prefixes group={group} />
+        </div>
+        {canChange && <Changes group={group} />}
+      </div>
+      <StatSheet
+        stats={[
+          { label: columns.rate, ...hashrate(figures.hashrate) },
+          { label: columns.working, value: <Working workers={figures.workers} /> },
+          { label: columns.shares, value: formatCount(figures.shares) },
+          {
+            label: columns.refused,
+            value: formatPercent(refusedOf(figures.shares, figures.rejects).part),
+          },
+          { label: columns.last, value: <When at_ms={figures.last_share_at_ms} /> },
+        ]}
+      />
+      <Chart group={group} within={within} />
+      <div className="grid gap-5 max-sm:gap-4 md:grid-cols-2">
+        <EarningsPanel id={group.id} within={within} />
+        <Refused figures={figures} />
+      </div>
+    </>
+  );
+}
+
+function Changes({ group }: { group: Group }) {
+  const [open, setOpen] = useState<"edit" | "remove" | null>(null);
+  const navigate = useNavigate();
+  const remove = useAction(deleteGroup, {
+    onDone: () => navigate({ to: ".", search: {}, replace: true }),
+    refresh: ["account", "groups"],
+  });
+  const close = () => setOpen(null);
+  return (
+    <div className="flex gap-2">
+      <Button onClick={() => setOpen("edit")}>{words.form.edit}</Button>
+      <Button onClick={() => setOpen("remove")}>{words.remove.act}</Button>
+      <Dialog open={open === "edit"} onClose={close} title={words.form.edit}>
+        <GroupForm group={group} onDone={close} />
+      </Dialog>
+      <Dialog open={open === "remove"} onClose={close} title={words.remove.title(group.name)}>
+        <Form
+          action={remove}
+          kind="danger"
+          submit={words.remove.act}
+          onSubmit={() => remove.run(group.id)}
+        >
+          <p>{words.remove.text}</p>
+        </Form>
+      </Dialog>
+    </div>
+  );
+}
+
+function Chart({ group, within }: { group: Group; within: Within }) {
+  const { range = "day" } = useSearch({ strict: false });
+  const navigate = useNavigate();
+  const { step, length_ms } = RANGE_SERIES[range];
+  const { workers, cleared } = group.figures;
+  const isLarge = workers.active + workers.offline + cleared > FINE_CHART_WORKERS_MAX;
+  const series = useQuery(
+    groupSeriesQuery(group.id, within, isLarge ? COARSER[step] : step, length_ms),
+  );
+  const setRange = (next: Range) =>
+    navigate({
+      to: ".",
+      search: { group: group.id, range: next },
+      replace: true,
+      resetScroll: false,
+    });
+  return (
+    <Panel
+      title={words.chart.title}
+      note={series.data?.next_before_ms ? words.chart.shortened : words.chart.note}
+      actions={<RangeButtons value={range} onChange={setRange} />}
+    >
+      <RateChartSpace>
+        <Loaded query={series} skeleton={<RateChartSkeleton />}>
+          {(data) => (
+            <RateChart items={data.items} step_ms={data.step_ms} markers={[]} withShares />
+          )}
+        </Loaded>
+      </RateChartSpace>
+    </Panel>
+  );
+}
+
+function Refused({ figures }: { figures: GroupFigures }) {
+  const { title, none, reasons, advice } = worker.refused;
+  const rows = Object.entries(figures.rejects).sort(([, a], [, b]) => b - a);
+  return (
+    <Panel title={title}>
+      {rows.length === 0 && <State tone="good">{none}</State>}
+      <ul className="divide-y divide-line">
+        {rows.map(([reason, count]) => (
+          <li key={reason} className="py-2">
+            <p className="flex justify-between gap-4 font-medium">
+              <span>{reasons[reason] ?? reason}</span>
+              <span>{formatCount(count)}</span>
+            </p>
+            <p className="text-sm text-muted">{advice[reason] ?? advice.other}</p>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}

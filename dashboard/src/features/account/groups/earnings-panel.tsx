@@ -1,0 +1,55 @@
+import { useQuery } from "@tanstack/react-query";
+import { groupEarningsQuery, type Within } from "@/api/groups";
+import { formatXel } from "@/lib/amount";
+import { groups } from "@/lib/messages/groups";
+import { Loaded, Panel } from "@/ui/panel";
+
+const words = groups.earnings;
+const DAY = new Intl.DateTimeFormat(undefined, {
+  weekday: "short",
+  day: "numeric",
+  month: "short",
+  timeZone: "UTC",
+});
+
+export function EarningsPanel({ id, within }: { id: number; within: Within }) {
+  const query = useQuery(groupEarningsQuery(id, within));
+  return (
+    <Panel title={words.title} note={words.note}>
+      <Loaded query={query} skeleton={<span className="skeleton h-20 w-full" />}>
+        {({ items, is_shortened }) => {
+          const oldest = items.findLastIndex(
+            (day) => day.work !== "0" || day.earned_atomic !== "0",
+          );
+          const days = items.slice(0, oldest + 1);
+          const sum = days.reduce((all, day) => all + BigInt(day.earned_atomic), 0n);
+          return (
+            <>
+              <dl className="divide-y divide-line">
+                {days.map((day, back) => (
+                  <Line
+                    key={day.start_ms}
+                    name={back === 0 ? words.today : DAY.format(day.start_ms)}
+                    atomic={day.earned_atomic}
+                  />
+                ))}
+                {days.length > 1 && <Line name={words.sum} atomic={sum} />}
+              </dl>
+              {is_shortened && <p className="mt-2 text-sm text-warn">{words.shortened}</p>}
+              {!is_shortened && days.length === 0 && <p className="text-muted">{words.none}</p>}
+            </>
+          );
+        }}
+      </Loaded>
+    </Panel>
+  );
+}
+
+function Line({ name, atomic }: { name: string; atomic: string | bigint }) {
+  return (
+    <div className="flex justify-between gap-4 py-1.5 last:font-semibold">
+      <dt>{name}</dt>
+      <dd>{`${formatXel(atomic, { digits: 4 })} XEL`}</dd>
+    </div>
+  );
+}

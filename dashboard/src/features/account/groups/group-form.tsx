@@ -1,0 +1,91 @@
+import { Plus } from "lucide-react";
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import { type Group, PREFIXES_MAX, saveGroup } from "@/api/groups";
+import { groups } from "@/lib/messages/groups";
+import { Button } from "@/ui/button";
+import { SelectField, TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { AddressOptions, useAddresses } from "./addresses";
+
+const words = groups.form;
+
+type Line = { place: number; text: string; address: string };
+
+function linesOf(group: Group | undefined): Line[] {
+  const lines = (group?.prefixes ?? []).map(({ text, address }, index) => ({
+    place: index + 1,
+    text: text || "*",
+    address: address ?? "",
+  }));
+  return lines.length > 0 ? lines : [{ place: 1, text: "", address: "" }];
+}
+
+/** An empty line is none, and one with a list is several. */
+function prefixesOf(lines: Line[]) {
+  return lines.flatMap((line) => {
+    const texts = line.text.split(/[\s,;]+/).filter(Boolean);
+    return texts.map((text) => ({ text, address: line.address || null }));
+  });
+}
+
+/** Changes a group, or makes one. */
+export function GroupForm({ group, onDone }: { group?: Group; onDone: () => void }) {
+  const [name, setName] = useState(group?.name ?? "");
+  const [lines, setLines] = useState(() => linesOf(group));
+  const save = useAction(() => saveGroup(group?.id, { name, prefixes: prefixesOf(lines) }), {
+    onDone,
+  });
+  const change = (next: Line) =>
+    setLines(lines.map((line) => (line.place === next.place ? next : line)));
+  const add = () => setLines([...lines, { place: lines.length + 1, text: "", address: "" }]);
+  return (
+    <Form action={save} submit={group ? groups.save : words.create} onSubmit={() => save.run()}>
+      <TextField
+        label={words.name}
+        required
+        maxLength={64}
+        value={name}
+        onChange={(event) => setName(event.target.value)}
+      />
+      <fieldset className="flex min-w-0 flex-col gap-2">
+        <legend className="font-medium">{words.prefixes}</legend>
+        <p className="text-sm text-muted">{words.prefixesHint}</p>
+        {lines.map((line) => (
+          <PrefixLine key={line.place} line={line} onChange={change} />
+        ))}
+        {lines.length < PREFIXES_MAX && (
+          <Button kind="quiet" className="self-start" onClick={add}>
+            <Plus size={15} aria-hidden /> {words.addPrefix}
+          </Button>
+        )}
+      </fieldset>
+    </Form>
+  );
+}
+
+function PrefixLine({ line, onChange }: { line: Line; onChange: (line: Line) => void }) {
+  const hasSeveral = useAddresses().length > 1;
+  return (
+    <div className="grid auto-cols-fr grid-flow-col gap-2">
+      <TextField
+        label={words.prefix(line.place)}
+        autoCapitalize="none"
+        spellCheck={false}
+        required={hasSeveral && line.address !== ""}
+        value={line.text}
+        onChange={(event) => onChange({ ...line, text: event.target.value })}
+      />
+      {hasSeveral && (
+        <SelectField
+          label={words.prefixAddress(line.place)}
+          value={line.address}
+          onChange={(event) => onChange({ ...line, address: event.target.value })}
+        >
+          <option value="">{groups.allAddresses}</option>
+          <AddressOptions />
+        </SelectField>
+      )}
+    </div>
+  );
+}

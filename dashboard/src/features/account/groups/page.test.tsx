@@ -1,0 +1,99 @@
+import { fireEvent, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { type AccountWorker, changeWorkers } from "@/api/groups";
+import { readOnlyLink } from "@/api/private";
+import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import GroupsPage from "./page";
+
+const BASE = "/api/v1/account";
+const DONE = () => new Response(null, { status: 204 });
+const counts = { hashrate: 5, shares: 9, rejects: { stale: 1 }, last_share_at_ms: null };
+const figures = { ...counts, workers: { active: 1, offline: 1 }, cleared: 0 };
+const NORTH = { id: 7, name: "North", prefixes: [{ text: "", address: "xet:b" }], figures };
+const worker = (address: string, name: string) => ({ ...counts, address, name, state: "ok" });
+const day = (start_ms: number, earned_atomic: string) => ({ start_ms, work: "1", earned_atomic });
+
+afterEach(() => {
+  vi.unstubAllGlobals();
+  readOnlyLink.set(null);
+});
+
+/** Shows the page, and gives the bodies of the changes that it has sent. */
+function open(path: string, answers: Answers = {}) {
+  const asked = serve({
+    [BASE]: { addresses: [{ address: "xet:a" }, { address: "xet:b" }] },
+    [`${BASE}/groups`]: { items: [NORTH], ungrouped: figures, is_complete: true },
+    [`${BASE}/groups/7/series`]: { items: [], step_ms: 600_000, next_before_ms: 5 },
+    [`${BASE}/groups/7/earnings`]: {
+      items: [day(86_400_000, "150000000"), day(0, "25000000")],
+      is_shortened: true,
+    },
+    [`${BASE}/workers`]: { items: [worker("xet:a", "one"), worker("xet:b", "two")] },
+    [`PATCH ${BASE}/workers`]: DONE,
+    [`PATCH ${BASE}/groups/7`]: DONE,
+    ...answers,
+  });
+  renderPage(<GroupsPage />, path);
+  return () => asked.filter(({ method }) => method !== "GET").map(({ body }) => body);
+}
+
+const press = async (name: string) =>
+  fireEvent.click(await screen.findByText(name, { selector: "button" }));
+const fill = (label: string, value: string) =>
+  fireEvent.change(screen.getByLabelText(label), { target: { value } });
+
+test("of the selected workers only those that a search still shows are moved", async () => {
+  let items = [worker("xet:a", "one"), worker("xet:b", "two")];
+  const sent = open("/", { [`${BASE}/workers`]: () => ({ items }) });
+  fireEvent.click(await screen.findByLabelText("Select all shown"));
+  screen.getByText("2 selected");
+  items = items.slice(1);
+  fill("Search workers", "tw");
+  await screen.findByText("1 selected");
+  fill("Move to", "7");
+  await press("Move");
+  await waitFor(() =>
+    expect(sent()).toEqual([{ workers: [{ address: "xet:b", worker: "two" }], group: 7 }]),
+  );
+});
+
+test("more workers than one request takes are sent in several", async () => {
+  const asked = serve({ [BASE]: DONE });
+  await changeWorkers(
+    Array<AccountWorker>(1_001).fill({ address: "xet:a", name: "one" } as AccountWorker),
+    { group: 7 },
+  );
+  expect(asked.map(({ body }) => (body as { workers: [] }).workers.length)).toEqual([1_000, 1]);
+});
+
+test("a list is several prefixes, an empty line none, and a refusal keeps the form", async () => {
+  const sent = open("/", { [`POST ${BASE}/groups`]: problem(409, "refused", "the name is taken") });
+  await press("New group");
+  fill("Name", "North");
+  fill("Names begin with", "a-, b-");
+  await press("Another prefix");
+  await press("Create group");
+  await screen.findByText(/the name is taken/);
+  expect(sent()).toMatchObject([{ name: "North", prefixes: [{ text: "a-" }, { text: "b-" }] }]);
+});
+
+test("renaming keeps a prefix that takes a whole address", async () => {
+  const sent = open("/?group=7");
+  await press("Edit group");
+  fill("Name", "South");
+  await press("Save");
+  await waitFor(() =>
+    expect(sent()).toEqual([{ name: "South", prefixes: [{ text: "*", address: "xet:b" }] }]),
+  );
+});
+
+test("a link sees a group's earnings and what is left out, and nothing to change", async () => {
+  readOnlyLink.set("rpl_x");
+  open("/?group=7");
+  await screen.findByText("1.7500 XEL");
+  await screen.findByText(/the chart shows the newest part/);
+  await screen.findByText("two");
+  screen.getByText(/are left out/);
+  expect(screen.queryByText("Edit group")).toBeNull();
+  expect(screen.queryAllByLabelText(/^(Select|Name) /)).toEqual([]);
+});

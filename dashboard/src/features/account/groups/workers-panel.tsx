@@ -1,0 +1,112 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import { accountWorkersQuery, clearWorkers, type Group, type Within } from "@/api/groups";
+import { useIsReadOnly } from "@/api/private";
+import { groups as messages } from "@/lib/messages/groups";
+import { SPAN } from "@/lib/time";
+import { Button } from "@/ui/button";
+import { Dialog } from "@/ui/dialog";
+import { SelectField, TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { LoadMore } from "@/ui/load-more";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Segmented } from "@/ui/segmented";
+import { useSettled } from "./settled";
+import { WorkersTable } from "./workers-table";
+
+const { workers: words, clear } = messages;
+const SORTS = ["all", "active", "offline", "cleared"] as const;
+const SILENCES = [
+  [SPAN.HOUR, clear.spans.HOUR],
+  [SPAN.DAY, clear.spans.DAY],
+  [7 * SPAN.DAY, clear.spans.WEEK],
+  [30 * SPAN.DAY, clear.spans.MONTH],
+] as const;
+
+/** The workers of one group, or of all. */
+export function WorkersPanel({
+  groups,
+  group,
+  within,
+}: {
+  groups: Group[];
+  group: number | undefined;
+  within: Within;
+}) {
+  const [typed, setTyped] = useState("");
+  const [only, setOnly] = useState<(typeof SORTS)[number]>("all");
+  const search = useSettled(typed.trim());
+  const filter = { ...(search !== "" && { search }), ...(only !== "all" && { only }) };
+  const query = useInfiniteQuery(
+    accountWorkersQuery({ ...within, ...filter, ...(group !== undefined && { group }) }),
+  );
+  const canClear = !useIsReadOnly() && group === undefined;
+  const unfiltered = group ? words.noneInGroup : words.noneYet;
+  const actions = (
+    <>
+      <div className="max-sm:w-full">
+        <TextField
+          type="search"
+          label={words.search}
+          labelHidden
+          placeholder={words.search}
+          maxLength={64}
+          value={typed}
+          onChange={(event) => setTyped(event.target.value)}
+        />
+      </div>
+      <Segmented
+        label={words.show}
+        value={only}
+        options={SORTS.map((sort) => [sort, words.sorts[sort]] as const)}
+        onChange={setOnly}
+      />
+      {canClear && <ClearOld within={within} />}
+    </>
+  );
+  return (
+    <Panel title={words.title} actions={actions} flush>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={6} />}>
+        {({ pages }) => {
+          const workers = pages.flatMap((page) => page.items);
+          if (workers.length > 0 || query.hasNextPage)
+            return <WorkersTable workers={workers} groups={groups} />;
+          return (
+            <Empty title={words.none}>
+              {Object.keys(filter).length > 0 ? words.noneFound : unfiltered}
+            </Empty>
+          );
+        }}
+      </Loaded>
+      <LoadMore query={query} />
+    </Panel>
+  );
+}
+
+function ClearOld({ within }: { within: Within }) {
+  const [isOpen, setOpen] = useState(false);
+  const [silent_ms, setSilent] = useState(7 * SPAN.DAY);
+  const action = useAction(() => clearWorkers(within, silent_ms), { onDone: () => setOpen(false) });
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>{clear.title}</Button>
+      <Dialog open={isOpen} onClose={() => setOpen(false)} title={clear.title}>
+        <Form action={action} submit={words.clear} onSubmit={() => action.run()}>
+          <SelectField
+            label={clear.silent}
+            hint={clear.text}
+            value={silent_ms}
+            onChange={(event) => setSilent(Number(event.target.value))}
+          >
+            {SILENCES.map(([length_ms, name]) => (
+              <option key={name} value={length_ms}>
+                {name}
+              </option>
+            ))}
+          </SelectField>
+        </Form>
+      </Dialog>
+    </>
+  );
+}

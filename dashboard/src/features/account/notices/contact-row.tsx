@@ -1,0 +1,178 @@
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import {
+  type Contact,
+  type ContactAdded,
+  changeContact,
+  confirmContact,
+  noticeSettingsQuery,
+  removeContact,
+  type Sending,
+  sendCode,
+  sendTest,
+} from "@/api/notices";
+import { notices } from "@/lib/messages/notices";
+import { State, Tag } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { CopyLine } from "@/ui/copy";
+import { Dialog } from "@/ui/dialog";
+import { TextField } from "@/ui/field";
+import { Form, Problem } from "@/ui/form";
+import { Switch } from "@/ui/switch";
+import { kindName } from "./kinds";
+
+const words = notices.contacts;
+const STATES = { unconfirmed: "warn", on: "good", off: "off", bounced: "bad" } as const;
+const RESULTS = { sent: "good", failed: "bad", unknown: "busy" } as const;
+
+/** One contact; `added` is what the node answered, if it was added on this page. */
+export function ContactRow({
+  contact,
+  added,
+}: {
+  contact: Contact;
+  added: ContactAdded | undefined;
+}) {
+  const { id, state, muted_kinds } = contact;
+  const isNew = state === "unconfirmed";
+  const [latest, setLatest] = useState<Sending | null>();
+  const send = useAction(
+    () => {
+      setLatest(null);
+      return isNew ? sendCode(id) : sendTest(id);
+    },
+    { onDone: setLatest },
+  );
+  const turn = useAction(() => changeContact(id, { is_on: state !== "on" }), {
+    onDone: () => setLatest(null),
+  });
+  return (
+    <li className="px-5 py-3.5 max-sm:px-4">
+      <div className="flex flex-wrap items-center justify-between gap-x-4 gap-y-2">
+        <p className="flex min-w-0 flex-wrap items-center gap-x-3 gap-y-1">
+          <Tag>{notices.ways[contact.way].name}</Tag>
+          <span translate="no" className="font-semibold [overflow-wrap:anywhere]">
+            {contact.to ?? words.sealed}
+          </span>
+          <State tone={STATES[state]} className="text-sm">
+            {words.states[state]}
+          </State>
+        </p>
+        <div className="flex flex-wrap gap-2">
+          {(isNew || state === "on") && (
+            <Button aria-busy={send.isBusy} onClick={() => send.run()}>
+              {isNew ? words.again : words.test}
+            </Button>
+          )}
+          {!isNew && (
+            <Button aria-busy={turn.isBusy} onClick={() => turn.run()}>
+              {state === "on" ? words.turnOff : words.turnOn}
+            </Button>
+          )}
+          <MoreChanges contact={contact} />
+        </div>
+      </div>
+      {muted_kinds.length > 0 && (
+        <p className="mt-2 text-sm text-muted">
+          {words.without(muted_kinds.map(kindName).join(", "))}
+        </p>
+      )}
+      <Outcome sending={latest === undefined ? added?.sending : latest} />
+      <Problem>{send.error ?? turn.error}</Problem>
+      {added?.secret && (
+        <div className="mt-3 max-w-xl">
+          <p className="mb-1 text-sm">{words.secret}</p>
+          <CopyLine text={added.secret} label={words.copySecret} wrap />
+        </div>
+      )}
+      {isNew && <CodeForm id={id} onDone={() => setLatest(null)} />}
+    </li>
+  );
+}
+
+/** What became of a code or a test, in the server's own words. */
+function Outcome({ sending }: { sending: Sending | null | undefined }) {
+  return (
+    <div role="status" className="text-sm not-empty:mt-2">
+      {sending && <State tone={RESULTS[sending.result]}>{words.results[sending.result]}</State>}
+      {sending?.words && (
+        <samp translate="no" className="block font-mono text-[0.84rem] [overflow-wrap:anywhere]">
+          {sending.words}
+        </samp>
+      )}
+    </div>
+  );
+}
+
+function CodeForm({ id, onDone }: { id: number; onDone: () => void }) {
+  const [code, setCode] = useState("");
+  const confirm = useAction(() => confirmContact(id, code), { onDone });
+  return (
+    <Form
+      action={confirm}
+      submit={words.confirm}
+      className="mt-3 max-w-xs"
+      onSubmit={() => confirm.run()}
+    >
+      <TextField
+        label={words.code}
+        inputMode="numeric"
+        autoComplete="one-time-code"
+        required
+        value={code}
+        onChange={(event) => setCode(event.target.value)}
+      />
+    </Form>
+  );
+}
+
+function MoreChanges({ contact }: { contact: Contact }) {
+  const [open, setOpen] = useState<"kinds" | "remove" | null>(null);
+  const close = () => setOpen(null);
+  const remove = useAction(removeContact, { onDone: close });
+  return (
+    <>
+      {contact.state === "on" && <Button onClick={() => setOpen("kinds")}>{words.choose}</Button>}
+      <Button kind="quiet" onClick={() => setOpen("remove")}>
+        {words.remove}
+      </Button>
+      <Dialog open={open === "kinds"} onClose={close} title={words.choose}>
+        <KindsForm contact={contact} onDone={close} />
+      </Dialog>
+      <Dialog open={open === "remove"} onClose={close} title={words.removeTitle}>
+        <Form
+          action={remove}
+          kind="danger"
+          submit={words.remove}
+          onSubmit={() => remove.run(contact.id)}
+        >
+          <p>{words.removeText}</p>
+        </Form>
+      </Dialog>
+    </>
+  );
+}
+
+function KindsForm({ contact, onDone }: { contact: Contact; onDone: () => void }) {
+  const kinds = useQuery(noticeSettingsQuery).data?.kinds ?? [];
+  const [muted, setMuted] = useState(contact.muted_kinds);
+  const save = useAction(() => changeContact(contact.id, { muted_kinds: muted }), { onDone });
+  return (
+    <Form action={save} submit={notices.save} onSubmit={() => save.run()}>
+      <p className="text-sm text-muted">{words.chooseText}</p>
+      {kinds.map(({ kind, is_mandatory }) => (
+        <Switch
+          key={kind}
+          label={kindName(kind)}
+          hint={is_mandatory && muted.includes(kind) && notices.switches.mandatory}
+          isOn={!muted.includes(kind)}
+          isBusy={false}
+          onChange={(isOn) =>
+            setMuted(isOn ? muted.filter((other) => other !== kind) : [...muted, kind])
+          }
+        />
+      ))}
+    </Form>
+  );
+}

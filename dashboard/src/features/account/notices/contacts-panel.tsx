@@ -1,0 +1,133 @@
+import { useQuery } from "@tanstack/react-query";
+import { Plus } from "lucide-react";
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import {
+  addContact,
+  type ContactAdded,
+  type Contacts,
+  contactsQuery,
+  type Way,
+} from "@/api/notices";
+import { notices } from "@/lib/messages/notices";
+import { Button } from "@/ui/button";
+import { Dialog } from "@/ui/dialog";
+import { SelectField, TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { ContactRow } from "./contact-row";
+
+const words = notices.contacts;
+const KEYBOARDS = {
+  mail: "email",
+  sms: "tel",
+  telegram: "text",
+  webhook: "url",
+  discord: "url",
+  ntfy: "url",
+} as const;
+
+export function ContactsPanel() {
+  const query = useQuery(contactsQuery);
+  const [isAdding, setAdding] = useState(false);
+  const [added, setAdded] = useState<ContactAdded[]>([]);
+  const { data } = query;
+  const isFull = data !== undefined && data.items.length >= data.contacts_max;
+  const add = data && data.ways.length > 0 && (
+    <Button kind="primary" disabled={isFull} onClick={() => setAdding(true)}>
+      <Plus size={16} aria-hidden /> {isFull ? words.full(data.contacts_max) : words.add}
+    </Button>
+  );
+  const onDone = (contact: ContactAdded) => {
+    setAdded([...added, contact]);
+    setAdding(false);
+  };
+  return (
+    <Panel title={words.title} note={words.note} actions={add} flush>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={2} cells={2} />}>
+        {({ items, ways }) =>
+          items.length === 0 ? (
+            <Empty title={words.none}>{ways.length > 0 ? words.noneText : words.noWays}</Empty>
+          ) : (
+            <ul className="divide-y divide-line">
+              {items.map((contact) => (
+                <ContactRow
+                  key={contact.id}
+                  contact={contact}
+                  added={added.find(({ id }) => id === contact.id)}
+                />
+              ))}
+            </ul>
+          )
+        }
+      </Loaded>
+      <Dialog open={isAdding} onClose={() => setAdding(false)} title={words.add}>
+        {data && <ContactForm offer={data} onDone={onDone} />}
+      </Dialog>
+    </Panel>
+  );
+}
+
+function ContactForm({
+  offer,
+  onDone,
+}: {
+  offer: Contacts;
+  onDone: (added: ContactAdded) => void;
+}) {
+  const [way, setWay] = useState<Way>(offer.ways[0] ?? "mail");
+  const [to, setTo] = useState("");
+  const [token, setToken] = useState("");
+  const add = useAction(() => addContact({ way, to, ...(way === "ntfy" && { token }) }), {
+    onDone,
+  });
+  const { field, example, hint } = notices.ways[way];
+  return (
+    <Form action={add} submit={words.send} onSubmit={() => add.run()}>
+      <SelectField
+        label={words.way}
+        value={way}
+        onChange={(event) => {
+          setWay(event.target.value as Way);
+          add.reset();
+        }}
+      >
+        {offer.ways.map((known) => (
+          <option key={known} value={known}>
+            {notices.ways[known].name}
+          </option>
+        ))}
+      </SelectField>
+      <TextField
+        label={field}
+        hint={hint}
+        placeholder={example}
+        inputMode={KEYBOARDS[way]}
+        autoCapitalize="none"
+        spellCheck={false}
+        required
+        value={to}
+        onChange={(event) => setTo(event.target.value)}
+      />
+      {way === "telegram" && offer.telegram_bot && (
+        <a
+          href={`https://t.me/${encodeURIComponent(offer.telegram_bot)}`}
+          target="_blank"
+          rel="noreferrer"
+          translate="no"
+          className="link w-fit"
+        >{`@${offer.telegram_bot}`}</a>
+      )}
+      {way === "ntfy" && (
+        <TextField
+          label={words.token}
+          autoComplete="off"
+          autoCapitalize="none"
+          spellCheck={false}
+          value={token}
+          onChange={(event) => setToken(event.target.value)}
+        />
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,99 @@
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { type Contact, contactsQuery, type Notice, noticesQuery } from "@/api/notices";
+import { shortAddress } from "@/lib/address";
+import { formatXel } from "@/lib/amount";
+import { notices } from "@/lib/messages/notices";
+import { formatCount } from "@/lib/number";
+import { State } from "@/ui/badge";
+import { LoadMore } from "@/ui/load-more";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { TableHead } from "@/ui/table-head";
+import { When } from "@/ui/when";
+import { kindName } from "./kinds";
+
+const words = notices.history;
+const { columns } = words;
+const HEAD = [
+  { name: columns.notice },
+  { name: columns.about },
+  { name: columns.to },
+  { name: columns.state },
+  { name: columns.when, isNumber: true },
+];
+const TONES = {
+  waiting: "busy",
+  sent: "good",
+  failed: "bad",
+  unknown: "warn",
+  dropped: "off",
+} as const;
+
+export function HistoryPanel() {
+  const query = useInfiniteQuery(noticesQuery);
+  const contacts = useQuery(contactsQuery).data?.items ?? [];
+  return (
+    <Panel title={words.title} note={words.note} flush>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={2} />}>
+        {({ pages }) => {
+          const items = pages.flatMap((page) => page.items);
+          if (items.length === 0) return <Empty title={words.none} />;
+          return (
+            <table className="table">
+              <TableHead columns={HEAD} />
+              <tbody>
+                {items.map((notice) => (
+                  <Row key={notice.id} notice={notice} contacts={contacts} />
+                ))}
+              </tbody>
+            </table>
+          );
+        }}
+      </Loaded>
+      <LoadMore query={query} />
+    </Panel>
+  );
+}
+
+function aboutOf({ subjects, more, amount_atomic }: Notice): string {
+  const names = subjects.map(
+    ({ name, worker, text, address }) =>
+      name || worker || text || (address && shortAddress(address)),
+  );
+  const amount = amount_atomic && `${formatXel(amount_atomic)} XEL`;
+  return [amount, ...new Set(names), more > 0 && words.more(formatCount(more))]
+    .filter(Boolean)
+    .join(", ");
+}
+
+function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
+  const { state, way, tries, due_at_ms } = notice;
+  const to = contacts.find(({ id }) => id === notice.contact)?.to;
+  const why = [tries > 1 && words.tries(tries), notice.words].filter(Boolean).join(": ");
+  return (
+    <tr>
+      <td data-headline className="whitespace-nowrap font-semibold">
+        {kindName(notice.kind)}
+      </td>
+      <td data-label={columns.about} translate="no" className="[overflow-wrap:anywhere]">
+        {aboutOf(notice)}
+      </td>
+      <td data-label={columns.to} translate="no" className="[overflow-wrap:anywhere]">
+        {to ?? (way && notices.ways[way].name)}
+      </td>
+      <td data-label={columns.state}>
+        <div>
+          <State tone={TONES[state]}>{words.states[state]}</State>
+          {due_at_ms !== null && (
+            <p className="text-sm text-muted">
+              {words.due} <When at_ms={due_at_ms} />
+            </p>
+          )}
+          <p className="max-w-sm text-sm text-muted [overflow-wrap:anywhere]">{why}</p>
+        </div>
+      </td>
+      <td data-label={columns.when} data-align="right">
+        <When at_ms={notice.raised_at_ms} />
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,102 @@
+import { fireEvent, screen, waitFor, within } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { type Answers, renderPage, serve } from "@/testing/render";
+import NoticesPage from "./page";
+import UnsubscribePage from "./unsubscribe-page";
+
+const BASE = "/api/v1/account";
+const DONE = () => new Response(null, { status: 204 });
+const MAIL = { id: 3, way: "mail", to: "a@example.org", state: "on", muted_kinds: [] };
+const OFFER = { contacts_max: 5, ways: ["mail", "webhook"] };
+const kinds = [
+  { kind: "worker_silent", is_on: true, percent: null, finest: "worker" },
+  { kind: "low_work", is_on: true, percent: 65, finest: "worker" },
+  { kind: "payout_sent", is_on: true, percent: null, finest: "address" },
+];
+
+afterEach(() => vi.unstubAllGlobals());
+
+/** Shows the page, and gives the bodies of the changes that it has sent. */
+function open(answers: Answers = {}) {
+  const asked = serve({
+    [BASE]: { addresses: [{ address: "xet:a" }], items: [] },
+    [`${BASE}/contacts`]: { ...OFFER, items: [MAIL] },
+    [`${BASE}/notices/settings`]: { kinds, rules: [], hours: { time_zone: "UTC" } },
+    [`${BASE}/notices/rules`]: DONE,
+    ...answers,
+  });
+  renderPage(<NoticesPage />);
+  return () => asked.filter(({ method }) => method !== "GET").map(({ body }) => body);
+}
+
+const press = async (name: string) =>
+  fireEvent.click(await screen.findByText(name, { selector: "button" }));
+const fill = (label: string, value: string) =>
+  fireEvent.change(screen.getByLabelText(label), { target: { value } });
+
+test("a test that fails shows the server's words as text", async () => {
+  open({ [`${BASE}/contacts/3/test`]: { result: "failed", words: "550 <b>who?</b>" } });
+  await press("Send a test");
+  expect((await screen.findByText("550 <b>who?</b>")).parentElement?.textContent).toMatch(
+    /^Not sent/,
+  );
+});
+
+test("a webhook's secret is shown although its server refused the code", async () => {
+  const items: unknown[] = [];
+  const sent = open({
+    [`${BASE}/contacts`]: () => ({ ...OFFER, items }),
+    [`POST ${BASE}/contacts`]: () => {
+      items.push({ ...MAIL, way: "webhook", state: "unconfirmed" });
+      return { id: 3, secret: "whsec_x", sending: { result: "failed", words: "401" } };
+    },
+  });
+  await press("Add contact");
+  fill("Send by", "webhook");
+  fill("URL", "https://example.org/hook");
+  await press("Send code");
+  await screen.findByText("whsec_x");
+  screen.getByText("Send a new code");
+  expect(screen.queryByText("Send a test")).toBeNull();
+  expect(sent()).toEqual([{ way: "webhook", to: "https://example.org/hook" }]);
+});
+
+test("switching a kind off keeps its limit", async () => {
+  const sent = open();
+  fireEvent.click(await screen.findByLabelText("Hashrate low"));
+  await waitFor(() =>
+    expect(sent()).toEqual([{ rules: [{ kind: "low_work", is_on: false, percent: 65 }] }]),
+  );
+});
+
+test("an exception about payouts names the address and no worker", async () => {
+  const sent = open();
+  await press("Add exception");
+  fill("Notice", "payout_sent");
+  fireEvent.click(within(screen.getByLabelText("Add exception")).getByText("Save"));
+  const rule = { kind: "payout_sent", is_on: false, percent: null, address: "xet:a" };
+  await waitFor(() => expect(sent()).toEqual([{ rules: [rule] }]));
+});
+
+test("the history says of whom a notice told, and why it failed", async () => {
+  const subjects = [{ worker: "one", name: "Cellar" }, { worker: "two" }];
+  const about = { id: 1, kind: "worker_silent", contact: 9, way: "sms", subjects, more: 4 };
+  open({
+    [`${BASE}/notices`]: {
+      items: [{ ...about, state: "failed", tries: 2, words: "barred", due_at_ms: null }],
+    },
+  });
+  const row = (await screen.findByText("Cellar, two, 4 more")).closest("tr");
+  expect(row?.textContent).toMatch(/SMS.*Failed.*2 tries: barred/);
+});
+
+test("opening the link of a mail stops nothing, its button does", async () => {
+  const asked = serve({ [BASE]: DONE });
+  const posts = () => asked.filter(({ method }) => method === "POST").map(({ path }) => path);
+  renderPage(<UnsubscribePage />, "/#abc");
+  await screen.findByText("Stop notices");
+  expect(posts()).toEqual([]);
+  await press("Stop notices");
+  await screen.findByText("Notices are stopped");
+  expect(posts()).toEqual([`${BASE}/unsubscribe/abc`]);
+});

@@ -1,0 +1,33 @@
+import { useQuery } from "@tanstack/react-query";
+import { noticeSettingsQuery } from "@/api/notices";
+import { Loaded } from "@/ui/panel";
+import { ContactsPanel } from "./contacts-panel";
+import { HistoryPanel } from "./history-panel";
+import { HoursPanel } from "./hours-panel";
+import { RulesPanel } from "./rules-panel";
+import { SwitchesPanel } from "./switches-panel";
+
+/** Where notices go, which ones, when, and what became of them. */
+export default function NoticesPage() {
+  const query = useQuery(noticeSettingsQuery);
+  return (
+    <>
+      <ContactsPanel />
+      <Loaded
+        query={query}
+        skeleton={<span className="skeleton h-[40rem] w-full rounded-[10px]" />}
+      >
+        {({ kinds, rules, hours }) => (
+          <>
+            <SwitchesPanel kinds={kinds} />
+            <div className="grid gap-5 max-sm:gap-4 md:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
+              <RulesPanel kinds={kinds} rules={rules} />
+              <HoursPanel hours={hours} />
+            </div>
+          </>
+        )}
+      </Loaded>
+      <HistoryPanel />
+    </>
+  );
+}

@@ -1,0 +1,151 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { useId, useState } from "react";
+import { useAction } from "@/api/action";
+import { accountWorkersQuery, type Group } from "@/api/groups";
+import { type NoticeSwitch, noticeSettingsQuery, setRule } from "@/api/notices";
+import { notices } from "@/lib/messages/notices";
+import { SelectField, TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { Segmented } from "@/ui/segmented";
+import { Switch } from "@/ui/switch";
+import { AddressOptions, useAddresses } from "../groups/addresses";
+import { useSettled } from "../groups/settled";
+import { kindName, LimitField } from "./kinds";
+
+const words = notices.rules;
+
+type Subject = {
+  scope: "address" | "group" | "worker";
+  address: string;
+  group: number;
+  worker: string;
+};
+type Props = { first: NoticeSwitch; kinds: NoticeSwitch[]; groups: Group[]; onDone: () => void };
+
+/** An exception begins as the opposite of what holds for the account. */
+const opposite = (set: NoticeSwitch) => ({ ...set, is_on: !set.is_on });
+
+export function RuleForm({ first, kinds, groups, onDone }: Props) {
+  const [firstAddress = ""] = useAddresses();
+  const [set, setSet] = useState(opposite(first));
+  const [typed, setTyped] = useState<Subject>({
+    scope: "worker",
+    address: firstAddress,
+    group: 0,
+    worker: "",
+  });
+  const save = useAction(setRule, { onDone, refresh: noticeSettingsQuery.queryKey });
+  const { kind, is_on, percent, finest } = set;
+  const { address, worker } = typed;
+  const group = typed.group || (groups[0]?.id ?? 0);
+  const scope = finest === "worker" ? typed.scope : "address";
+  const subject = { address: { address }, group: { group }, worker: { address, worker } }[scope];
+  const scopes = (["worker", "group", "address"] as const).filter(
+    (one) => one !== "group" || groups.length > 0,
+  );
+  const choose = (name: string) =>
+    setSet(opposite(kinds.find((one) => one.kind === name) ?? first));
+  return (
+    <Form
+      action={save}
+      submit={notices.save}
+      onSubmit={() => save.run({ kind, is_on, percent, ...subject })}
+    >
+      <SelectField label={words.kind} value={kind} onChange={(event) => choose(event.target.value)}>
+        {kinds
+          .filter((one) => one.finest !== "account")
+          .map((one) => (
+            <option key={one.kind} value={one.kind}>
+              {kindName(one.kind)}
+            </option>
+          ))}
+      </SelectField>
+      {finest === "worker" && (
+        <div className="w-fit">
+          <Segmented
+            label={words.scope}
+            value={scope}
+            options={scopes.map((one) => [one, words.scopes[one]] as const)}
+            onChange={(next) => setTyped({ ...typed, scope: next })}
+          />
+        </div>
+      )}
+      <SubjectFields subject={{ ...typed, scope, group }} groups={groups} onChange={setTyped} />
+      <Switch
+        label={words.send}
+        isOn={is_on}
+        isBusy={false}
+        onChange={(isOn) => setSet({ ...set, is_on: isOn })}
+      />
+      {is_on && percent !== null && (
+        <LimitField
+          kind={kind}
+          percent={percent}
+          onChange={(next) => setSet({ ...set, percent: next })}
+        />
+      )}
+    </Form>
+  );
+}
+
+type Fields = { subject: Subject; onChange: (subject: Subject) => void };
+
+function SubjectFields({ subject, groups, onChange }: Fields & { groups: Group[] }) {
+  if (subject.scope === "group") {
+    return (
+      <SelectField
+        label={words.scopes.group}
+        value={subject.group}
+        onChange={(event) => onChange({ ...subject, group: Number(event.target.value) })}
+      >
+        {groups.map(({ id, name }) => (
+          <option key={id} value={id}>
+            {name}
+          </option>
+        ))}
+      </SelectField>
+    );
+  }
+  return (
+    <>
+      <SelectField
+        label={words.scopes.address}
+        value={subject.address}
+        onChange={(event) => onChange({ ...subject, address: event.target.value })}
+      >
+        <AddressOptions />
+      </SelectField>
+      {subject.scope === "worker" && <WorkerField subject={subject} onChange={onChange} />}
+    </>
+  );
+}
+
+/** An address may have thousands: those that fit what is typed are suggested. */
+function WorkerField({ subject, onChange }: Fields) {
+  const list = useId();
+  const search = useSettled(subject.worker);
+  const found = useInfiniteQuery(
+    accountWorkersQuery({ address: subject.address, search, limit: 20 }),
+  );
+  return (
+    <>
+      <TextField
+        label={words.scopes.worker}
+        list={list}
+        autoCapitalize="none"
+        spellCheck={false}
+        maxLength={64}
+        required
+        value={subject.worker}
+        onChange={(event) => onChange({ ...subject, worker: event.target.value })}
+      />
+      <datalist id={list}>
+        {found.data?.pages[0]?.items.map(({ name, private_name }) => (
+          <option key={name} value={name}>
+            {private_name}
+          </option>
+        ))}
+      </datalist>
+    </>
+  );
+}
