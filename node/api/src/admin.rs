@@ -2,8 +2,8 @@
 //!
 //! Who may open the socket is decided by the file system: it belongs to the node's user and has
 //! mode 0600, and a peer of any other user but root is closed on. Everything about money that an
-//! operator changes is a command of the ledger, with an author and a reason; this is the only part
-//! of the crate that proposes. Changes of the members are written into the log by consensus itself.
+//! operator changes is a command of the ledger, with an author and a reason. The [panel](crate::panel)
+//! serves some of the same handlers. Changes of the members are written into the log by consensus.
 //!
 //! What may surprise: the author is what the client says. The user id of the peer, which nobody
 //! can choose, is in the log beside it.
@@ -15,12 +15,14 @@ mod books;
 mod changes;
 mod drain;
 mod members;
+mod miners;
 mod payouts;
 mod reconcile;
 mod routes;
 mod socket;
 mod strays;
 mod tokens;
+mod users;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -31,10 +33,12 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::server::serving::{Patience, end_all, serve};
-use changes::{Admin, Peer};
 use socket::Socket;
 
+pub(crate) use bans::ban;
 pub use changes::AdminParts;
+pub(crate) use changes::{Admin, Peer};
+pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
 pub use socket::AdminError;
 
 /// Most open connections: operators are few.
@@ -51,6 +55,7 @@ const PATIENCE: Patience = Patience {
 /// A running admin socket. Dropping it ends it at once and removes the file;
 /// [`AdminServer::shutdown`] lets requests that are under way finish before.
 pub struct AdminServer {
+    pub(crate) admin: Admin,
     path: PathBuf,
     stop: watch::Sender<bool>,
     accepting: JoinHandle<()>,
@@ -65,9 +70,11 @@ impl AdminServer {
     pub async fn start(path: &Path, parts: AdminParts) -> Result<Self, AdminError> {
         let socket = Socket::bind(path).await?;
         let (stop, stopped) = watch::channel(false);
-        let accepting = tokio::spawn(accept(socket, Admin::new(parts), stopped));
+        let admin = Admin::new(parts);
+        let accepting = tokio::spawn(accept(socket, admin.clone(), stopped));
         tracing::info!(path = %path.display(), "serving the admin socket");
         Ok(Self {
+            admin,
             path: path.into(),
             stop,
             accepting,
@@ -127,7 +134,7 @@ async fn accept(socket: Socket, admin: Admin, mut stopped: watch::Receiver<bool>
 fn admitted(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
     match stream.peer_cred() {
         Ok(peer) if peer.uid() == 0 || peer.uid() == socket.owner_id => {
-            Some(Peer { uid: peer.uid() })
+            Some(Peer::Socket { uid: peer.uid() })
         }
         Ok(peer) => {
             let uid = peer.uid();

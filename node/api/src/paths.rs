@@ -13,7 +13,7 @@ use crate::dto::admin::{
     Changed, MoveRequest, PauseRequest, ReleaseRequest, SettingsInForce, SettingsRequest, Status,
     Verified,
 };
-use crate::dto::ban::{Bans, LiftRequest};
+use crate::dto::ban::{BanRequest, Bans, LiftRequest};
 use crate::dto::block::Block;
 use crate::dto::books::AccountsAndReserve;
 use crate::dto::change::ChangeByHand;
@@ -21,6 +21,10 @@ use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::journal::BlockProof;
 use crate::dto::miner::MinerDetail;
+use crate::dto::panel::{
+    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, RoleRequest, Runbook,
+    SuspendRequest, UserDetail, UserRequest, Users,
+};
 use crate::dto::payout::PayoutSummary;
 use crate::dto::pool::PoolAndNode;
 use crate::dto::reconcile::Reconciliation;
@@ -121,7 +125,7 @@ macro_rules! paths {
 paths! {
     /// Payouts, what stands in their way, and the newest changes by hand.
     STATUS: Get<At<Status>> = "/admin/v1/status";
-    /// Everything that was changed by hand, newest first (`before`, `limit`).
+    /// Everything that was changed by hand, newest first (`search`, `before`, `limit`).
     CHANGES: Get<At<PageBack<ChangeByHand>>> = "/admin/v1/changes";
     /// The settings in force.
     SETTINGS: Get<At<SettingsInForce>> = "/admin/v1/settings";
@@ -162,6 +166,8 @@ paths! {
     HOLDS: Get<At<Holds>> = "/admin/v1/holds";
     /// Holds an address, or lets it be paid again.
     HOLD: Post<HoldRequest, Changed> = "/admin/v1/holds";
+    /// Miners by a part of their address (`search`, `after`, `limit`).
+    MINERS: Get<At<MinersFound>> = "/admin/v1/miners";
     /// What one miner is paid by.
     MINER_TERMS: Get<At<MinerTerms>> = "/admin/v1/miners/{address}";
     /// Sets what a miner wants of its own.
@@ -182,6 +188,28 @@ paths! {
     BANS: Get<At<Bans>> = "/admin/v1/bans";
     /// Lets somebody in again.
     LIFT_BAN: Post<LiftRequest, Changed> = "/admin/v1/bans/lift";
+
+    /// People's accounts (`search`: the start of a name, or an address; `operators`, `pending`, `after`,
+    /// `limit`).
+    USERS: Get<At<Users>> = "/admin/v1/users";
+    /// One of them.
+    USER: Get<At<UserDetail>> = "/admin/v1/users/by-name/{name}";
+    /// Makes one, such as the first owner's.
+    CREATE_USER: Post<CreateUserRequest, Changed> = "/admin/v1/users/create";
+    /// Gives it another password.
+    SET_PASSWORD: Post<PasswordRequest, Changed> = "/admin/v1/users/password";
+    /// Gives it a role, or takes it away.
+    SET_ROLE: Post<RoleRequest, Changed> = "/admin/v1/users/role";
+    /// Suspends it, or lets it log in.
+    SUSPEND_USER: Post<SuspendRequest, Changed> = "/admin/v1/users/suspend";
+    /// Takes its second factors away.
+    RESET_FACTORS: Post<UserRequest, Changed> = "/admin/v1/users/reset-factors";
+    /// Forgets its wrong passwords and codes.
+    UNLOCK_USER: Post<UserRequest, Changed> = "/admin/v1/users/unlock";
+    /// Ends its sessions, tokens and links.
+    LOG_OUT_USER: Post<UserRequest, Changed> = "/admin/v1/users/log-out";
+    /// Deletes it.
+    DELETE_USER: Post<UserRequest, Changed> = "/admin/v1/users/delete";
 
     /// Blocks that pay the pool and are not in its books.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray";
@@ -205,6 +233,18 @@ paths! {
     UNDRAIN: Post<UndrainRequest, DrainStatus> = "/admin/v1/node/undrain";
     /// Makes a backup; what is sent does not matter.
     BACK_UP: Post<(), BackupMade> = "/admin/v1/backups";
+}
+
+// What only the panel serves.
+paths! {
+    /// Who is logged in, and what the role allows.
+    OPERATOR: Get<Operator> = "/admin/v1/operator";
+    /// What somebody should look at, and the nodes.
+    HEALTH: Get<At<PoolHealth>> = "/admin/v1/health";
+    /// What to do about a finding.
+    RUNBOOK: Get<Runbook> = "/admin/v1/runbooks/{name}";
+    /// Has all nodes refuse a worker for a time.
+    BAN: Post<BanRequest, Changed> = "/admin/v1/bans";
 }
 
 /// Paths of the public API that programs of the pool ask for; the document of the API has all.

@@ -1,15 +1,16 @@
-//! Bans: looking at them and lifting them.
+//! Bans: looking at them, imposing and lifting them.
 
 use axum::Extension;
 use axum::extract::State;
-use raftpool_ledger::command::LiftBan;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BanWorker, LiftBan};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{Answer, Given, address_of, of_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
-use crate::dto::ban::{Bans, LiftRequest};
+use crate::dto::ban::{BanRequest, Bans, LiftRequest};
 use crate::dto::names::ChangeKind;
+use crate::naming;
 use crate::parameters::{Asked, takes};
 use crate::problem::{self, Problem};
 use crate::reading::At;
@@ -36,6 +37,25 @@ pub(super) async fn list(State(admin): State<Admin>, asked: Asked<After>) -> Ans
             Bans::read(view, source, after, of_this_node, now_ms)
         })
         .await
+}
+
+/// `POST /admin/v1/bans`, in the panel alone: the ledger takes a ban without a session for a node's, and
+/// keeps no audit of it.
+pub(crate) async fn ban(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<BanRequest>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::BanWorker(BanWorker {
+        miner: address_of(&admin, &request.address)?,
+        worker: naming::worker(&request.worker)?,
+        reason: request.reason,
+        until_ms: admin.now_ms().saturating_add(request.duration_ms),
+    });
+    let _turn = admin.turn().await?;
+    admin.propose(&author, ChangeKind::WorkerBanned, body).await
 }
 
 /// `POST /admin/v1/bans/lift`
@@ -107,7 +127,7 @@ async fn lifted_here(
     if !is_lifted {
         return Err(Problem::new(problem::OVERTAKEN, detail).at(index));
     }
-    let Author { name, uid } = author;
+    let Author { name, uid, .. } = author;
     tracing::info!(author = name, uid, "a ban of this node was lifted");
     Ok(Changed {
         index,

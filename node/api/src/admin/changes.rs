@@ -7,9 +7,11 @@ use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::operators::{by_operator, by_operator_seeing};
 use raftpool_ledger::{Clock, Cluster, compose};
 use tokio::sync::{Mutex, MutexGuard};
 
+use crate::accounts::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
 use crate::control::ClusterControl;
@@ -54,35 +56,46 @@ pub struct AdminParts {
     pub payouts: Arc<dyn PayoutInsight>,
     /// Making backups.
     pub backups: Arc<dyn BackupControl>,
+    /// What seals passwords; `None` while accounts are off.
+    pub accounts: Option<Accounts>,
 }
 
 /// What every handler shares.
 #[derive(Clone)]
-pub(super) struct Admin {
-    pub(super) cluster: Arc<dyn Cluster>,
-    pub(super) reader: Reader,
-    pub(super) control: Arc<dyn ClusterControl>,
+pub(crate) struct Admin {
+    pub(crate) cluster: Arc<dyn Cluster>,
+    pub(crate) reader: Reader,
+    pub(crate) control: Arc<dyn ClusterControl>,
     pub(super) drain: Arc<dyn DrainControl>,
-    pub(super) issuer: Arc<dyn TokenIssuer>,
+    pub(crate) issuer: Arc<dyn TokenIssuer>,
     pub(super) bans: Arc<dyn LocalBans>,
     pub(super) payouts: Arc<dyn PayoutInsight>,
     pub(super) backups: Arc<dyn BackupControl>,
-    clock: Arc<dyn Clock>,
+    pub(crate) accounts: Option<Accounts>,
+    pub(crate) clock: Arc<dyn Clock>,
     /// Held from the look at what is in force to the answer, so that changes through this node
     /// come one after the other.
     turn: Arc<Mutex<()>>,
 }
 
-/// Who is at the other end, by the word of the system.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Peer {
-    pub(super) uid: u32,
+/// Who is at the other end.
+#[derive(Clone)]
+pub(crate) enum Peer {
+    /// A user of this machine, by the word of the system.
+    Socket { uid: u32 },
+    /// An operator who is logged in to the panel.
+    Panel(Arc<Caller>),
 }
 
-/// Who asks for a change, by his own word.
+/// Who asks for a change: on the socket by his own word, in the panel by his session.
 pub(super) struct Author {
     pub(super) name: String,
-    pub(super) uid: u32,
+    /// None in the panel.
+    pub(super) uid: Option<u32>,
+    /// None on the socket.
+    session_hash: Option<[u8; 32]>,
+    /// The settings that an operator in the panel saw, when the change is meant for no others.
+    pub(super) seen: Option<Settings>,
 }
 
 impl Author {
@@ -94,9 +107,32 @@ impl Author {
 
     /// For what is not kept in the books.
     pub(super) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
+        let (name, uid, session_hash) = match peer {
+            Peer::Socket { uid } => (name, Some(uid), None),
+            Peer::Panel(caller) if name.is_empty() => {
+                (caller.name.clone(), None, Some(caller.hash))
+            }
+            Peer::Panel(_) => {
+                let detail = "author: leave it out; in the panel it is who is logged in";
+                return Err(Problem::new(problem::BAD_BODY, detail));
+            }
+        };
         check_line("author", &name, AUTHOR_BYTES_MAX)?;
-        let uid = peer.uid;
-        Ok(Self { name, uid })
+        Ok(Self {
+            name,
+            uid,
+            session_hash,
+            seen: None,
+        })
+    }
+
+    /// What comes from the panel has its session and role judged at its place in the log.
+    fn wrap(&self, body: Body) -> Body {
+        match (&self.session_hash, &self.seen) {
+            (None, _) => body,
+            (Some(hash), None) => by_operator(hash, body),
+            (Some(hash), Some(seen)) => by_operator_seeing(hash, seen.clone(), body),
+        }
     }
 }
 
@@ -111,6 +147,7 @@ impl Admin {
             issuer,
             payouts,
             backups,
+            accounts,
         } = parts;
         Self {
             reader: Reader::new(Arc::clone(&cluster), READS_MAX, MIN_INDEX_TIMEOUT),
@@ -121,13 +158,14 @@ impl Admin {
             issuer,
             payouts,
             backups,
+            accounts,
             clock,
             turn: Arc::default(),
         }
     }
 
     /// The time that goes into commands.
-    pub(super) fn now_ms(&self) -> u64 {
+    pub(crate) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
@@ -155,18 +193,6 @@ impl Admin {
         Ok(payout.id)
     }
 
-    /// Refuses when other settings are in force than the operator saw.
-    pub(super) async fn check_in_force(&self, believed: Option<Settings>) -> Result<(), Problem> {
-        self.catch_up().await?;
-        let At { index, value, .. } = self.settings(None).await?;
-        if value == believed {
-            return Ok(());
-        }
-        let detail = "somebody else has changed the settings since they were looked at; \
-                      nothing has changed: look again";
-        Err(Problem::new(problem::OVERTAKEN, detail).at(index))
-    }
-
     /// Waits for the change before this one.
     pub(super) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
         let turn = tokio::time::timeout(TURN_TIMEOUT, self.turn.lock()).await;
@@ -185,8 +211,8 @@ impl Admin {
         change: ChangeKind,
         body: Body,
     ) -> Result<Changed, Problem> {
-        let command = compose(author.name.as_str(), self.clock.now_ms(), body);
-        let Author { name, uid } = author;
+        let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
+        let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command).await {
             Ok(index) => {
                 let word = change.word();

@@ -40,7 +40,7 @@ async fn drain(
         over_ms,
         is_forced,
     } = of_body(body)?;
-    let Author { name, uid } = Author::without_reason(author, peer)?;
+    let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     if over_ms.is_some_and(|over_ms| over_ms > OVER_MS_MAX) {
         let detail = format!("over_ms may be {OVER_MS_MAX} at most, which is a day");
         return Err(Problem::new(problem::BAD_BODY, detail));
@@ -67,7 +67,7 @@ async fn undrain(
     body: Given<UndrainRequest>,
 ) -> Answer<Json<DrainStatus>> {
     let UndrainRequest { author } = of_body(body)?;
-    let Author { name, uid } = Author::without_reason(author, peer)?;
+    let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     tracing::info!(author = name, uid, "the end of a drain is asked for");
     Ok(Json(admin.drain.undrain()))
 }

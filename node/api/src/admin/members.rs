@@ -40,7 +40,7 @@ pub(super) async fn change(
         );
         return Err(Problem::new(problem::BAD_BODY, detail));
     }
-    let Author { name, uid } = author;
+    let Author { name, uid, .. } = author;
     tracing::info!(
         author = name,
         uid,

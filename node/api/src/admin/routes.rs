@@ -8,11 +8,12 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, PausePayouts, ReleasePayout, Settings};
-use raftpool_ledger::view::Audit;
 
 use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
-use super::{backups, bans, books, drain, members, payouts, reconcile, strays, tokens};
+use super::{
+    backups, bans, books, drain, members, miners, payouts, reconcile, strays, tokens, users,
+};
 use crate::dto::PageBack;
 use crate::dto::admin::{
     AdminSettings, Changed, PauseRequest, ReleaseRequest, SettingsInForce, SettingsRequest, Status,
@@ -20,18 +21,29 @@ use crate::dto::admin::{
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::names::ChangeKind;
-use crate::parameters::Asked;
-use crate::parameters::shared::BackInTime;
+use crate::parameters::{Asked, Rows, takes};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::shorten;
 
 /// Most bytes of a body; the largest useful one, two sets of settings, has below a kilobyte.
-const BODY_BYTES_MAX: usize = 16 * 1024;
+pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024;
+
+/// Most changes that one page of a search looks at.
+const CHANGES_LOOKED_AT_MAX: usize = 5_000;
 
 /// All paths of the admin socket.
 pub(super) fn router(admin: Admin) -> Router {
+    resources()
+        .fallback(unknown_path)
+        .method_not_allowed_fallback(wrong_method)
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+        .with_state(admin)
+}
+
+/// The handlers, which find who asks as a [`Peer`] among the extensions and judge no rights.
+pub(crate) fn resources() -> Router<Admin> {
     Router::new()
         .route(paths::STATUS.path(), get(status))
         .route(paths::CHANGES.path(), get(changes))
@@ -43,6 +55,7 @@ pub(super) fn router(admin: Admin) -> Router {
         .route(paths::VERIFY.path(), get(books::verify_all))
         .route(paths::ACCOUNTS.path(), get(books::accounts))
         .route(paths::MOVE_FUNDS.path(), post(books::move_funds))
+        .route(paths::MINERS.path(), get(miners::search))
         .route(paths::BANS.path(), get(bans::list))
         .route(paths::LIFT_BAN.path(), post(bans::lift))
         .route(paths::STRAY_BLOCKS.path(), get(strays::list))
@@ -56,10 +69,7 @@ pub(super) fn router(admin: Admin) -> Router {
         .merge(payouts::router())
         .merge(reconcile::router())
         .merge(backups::router())
-        .fallback(unknown_path)
-        .method_not_allowed_fallback(wrong_method)
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .with_state(admin)
+        .merge(users::router())
 }
 
 /// `GET /admin/v1/status`
@@ -79,20 +89,39 @@ async fn status(State(admin): State<Admin>, asked: Asked) -> Answer<At<Status>> 
         .await
 }
 
-/// `GET /admin/v1/changes?before=&limit=`
+takes! {
+    /// A page of changes.
+    ChangesPage {
+        /// Only those whose author, kind, subject and reason have all of these words.
+        search: Option<String>,
+        /// Go on before this row: what `next_before` said.
+        before: Option<u64>,
+        /// Most rows of the page.
+        limit: Rows,
+    }
+}
+
+/// `GET /admin/v1/changes?search=&before=&limit=`
 ///
 /// Everything that was changed by hand, newest first; a change of settings with the whole set.
 async fn changes(
     State(admin): State<Admin>,
-    asked: Asked<BackInTime>,
+    asked: Asked<ChangesPage>,
 ) -> Answer<At<PageBack<ChangeByHand>>> {
-    let BackInTime { before, limit } = asked.by;
+    let ChangesPage {
+        search,
+        before,
+        limit,
+    } = asked.by;
+    let search = search.unwrap_or_default();
     admin
         .reader
         .read(asked.min_index, move |view| {
-            let changes = view.audits(before, limit + 1)?;
-            let cursor = |change: &Audit| change.index;
-            Ok(PageBack::new(changes, limit, cursor, ChangeByHand::from))
+            let read = |before, limit| view.audits(before, limit);
+            PageBack::some(before, limit, CHANGES_LOOKED_AT_MAX, read, |audit| {
+                let change = ChangeByHand::read(view, audit)?;
+                Ok(change.has_words(&search).then_some(change))
+            })
         })
         .await
 }
@@ -186,13 +215,23 @@ async fn change_settings(
     body: Given<SettingsRequest>,
 ) -> Answer<Changed> {
     let request: SettingsRequest = of_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
-    let wanted = to_ledger(request.settings)?;
-    let believed = request.replaces.map(to_ledger).transpose()?;
+    let mut author = Author::new(request.author, &request.reason, peer)?;
     let _turn = admin.turn().await?;
-    if believed.is_some() {
-        admin.check_in_force(believed).await?;
+    admin.catch_up().await?;
+    let At { index, value, .. } = admin.settings(None).await?;
+    let in_force = value.clone().map(AdminSettings::from);
+    let whole = |set: &AdminSettings, other: Option<&AdminSettings>| {
+        to_ledger(set.clone().keeping(other, in_force.as_ref()))
+    };
+    let wanted = whole(&request.settings, request.replaces.as_ref())?;
+    if let Some(believed) = &request.replaces
+        && Some(whole(believed, Some(&request.settings))?) != value
+    {
+        let detail = "somebody else has changed the settings since they were looked at; \
+                      nothing has changed: look again";
+        return Err(Problem::new(problem::OVERTAKEN, detail).at(index));
     }
+    author.seen = value;
     let body = Body::ChangeSettings(ChangeSettings {
         settings: Some(wanted),
         reason: request.reason,
@@ -210,7 +249,7 @@ async fn unknown_path(uri: Uri) -> Problem {
 }
 
 /// Every other method on a resource.
-async fn wrong_method(method: Method, uri: Uri) -> Problem {
+pub(crate) async fn wrong_method(method: Method, uri: Uri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
     Problem::new(
         problem::WRONG_METHOD,

@@ -2,7 +2,9 @@
 //!
 //! These types are read as well as written: the command line uses the same ones ([`crate::paths`]).
 
+use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::Decimal;
 use super::change::ChangeByHand;
@@ -15,7 +17,7 @@ pub use super::settings::{AdminSettings, SettingsError};
 pub use super::source::Source;
 
 /// The answer of `/admin/v1/status`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Status {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -31,8 +33,14 @@ pub struct Status {
     pub open_payout: Option<PayoutDetail>,
     /// Blocks that pay the pool and are not in its books.
     pub stray_blocks: StrayCounts,
-    /// Who approved the open payout; null unless somebody has.
+    /// Who approved the open payout; null until it has all the approvals it needs.
     pub approval: Option<Approval>,
+    /// The approvals that it has so far.
+    #[serde(default)]
+    pub approvals: Vec<Approval>,
+    /// How many it needs in all: 0, 1 or 2.
+    #[serde(default)]
+    pub approvals_needed: u32,
     /// What the chain says of its nonce, as this node has seen it while leading; null otherwise.
     pub nonce: Option<NonceInsight>,
     /// The settings in force; null until the pool is set up.
@@ -42,7 +50,7 @@ pub struct Status {
 }
 
 /// Who let a payout be signed.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Approval {
     /// The operator.
     pub author: String,
@@ -53,7 +61,7 @@ pub struct Approval {
 }
 
 /// The answer of `GET /admin/v1/settings`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SettingsInForce {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -63,20 +71,24 @@ pub struct SettingsInForce {
 }
 
 /// The body of `POST /admin/v1/payouts/pause` and `.../resume`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PauseRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why; the reason of a pause is public.
     pub reason: String,
 }
 
 /// The body of `POST /admin/v1/funds/move`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MoveRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -92,7 +104,7 @@ pub struct MoveRequest {
 }
 
 /// The answer of `GET /admin/v1/ledger/verify`, beside the index.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct Verified {
     /// Digest of the books that were verified, hexadecimal.
     pub digest: String,
@@ -101,10 +113,12 @@ pub struct Verified {
 }
 
 /// The body of `POST /admin/v1/payouts/release`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReleaseRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why; it is public.
     pub reason: String,
@@ -114,10 +128,12 @@ pub struct ReleaseRequest {
 }
 
 /// The body of `POST /admin/v1/settings`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SettingsRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -129,7 +145,7 @@ pub struct SettingsRequest {
 }
 
 /// The answer to a change that was made: it is committed and applied.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Changed {
     /// Log index of the change.
     pub index: u64,
@@ -137,4 +153,14 @@ pub struct Changed {
     pub change: ChangeName,
     /// The payout that it is about; null when it is about none.
     pub payout_id: Option<u64>,
+}
+
+impl From<view::Approval> for Approval {
+    fn from(approval: view::Approval) -> Self {
+        Self {
+            author: approval.author,
+            reason: approval.reason,
+            approved_at_ms: approval.approved_at_ms,
+        }
+    }
 }

@@ -4,13 +4,13 @@ use std::net::IpAddr;
 
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::admin::Source;
-use super::names::BanKind;
-use super::word::Word;
+use super::names::{BanKind, BanKindName};
 
 /// The answer of `GET /admin/v1/bans`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Bans {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -29,7 +29,7 @@ pub struct Bans {
 }
 
 /// A worker all nodes refuse.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Ban {
     /// The miner's address.
     pub miner: String,
@@ -46,15 +46,16 @@ pub struct Ban {
 }
 
 /// Somebody one node refuses: a worker whose ban could not be stored, or an IP address.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NodeBan {
     /// What is refused.
-    pub kind: Word<BanKind>,
+    pub kind: BanKindName,
     /// The miner's address; null for an IP address.
     pub miner: Option<String>,
     /// The worker's name; null for an IP address.
     pub worker: Option<String>,
     /// The IP address, or the first one of a /64; null for a worker.
+    #[schema(value_type = Option<String>)]
     pub ip: Option<IpAddr>,
     /// Why.
     pub reason: String,
@@ -62,11 +63,31 @@ pub struct NodeBan {
     pub until_ms: u64,
 }
 
+/// The body of `POST /admin/v1/bans`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BanRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Why; the miner is told.
+    pub reason: String,
+    /// The miner's address.
+    pub address: String,
+    /// The worker's name.
+    pub worker: String,
+    /// For how long from now; a year at most.
+    pub duration_ms: u64,
+}
+
 /// The body of `POST /admin/v1/bans/lift`: either `miner` and `worker`, or `ip`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LiftRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -78,6 +99,7 @@ pub struct LiftRequest {
     pub worker: Option<String>,
     /// An IP address that the node that is asked refuses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
     pub ip: Option<IpAddr>,
 }
 

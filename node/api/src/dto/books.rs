@@ -1,12 +1,13 @@
 //! Every account as operators see it.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::admin::Source;
 use super::journal::Reserve;
 
 /// The answer of `GET /admin/v1/accounts`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccountsAndReserve {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -18,7 +19,7 @@ pub struct AccountsAndReserve {
 }
 
 /// What one account holds.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccountAmount {
     /// Its name.
     pub account: String,

@@ -1,13 +1,16 @@
 //! What was changed by hand, by whom, and why.
 
-use raftpool_ledger::view::{self, Audit, account_name};
+use raftpool_ledger::StateError;
+use raftpool_ledger::operators::role_name;
+use raftpool_ledger::view::{self, Audit, LedgerView, UserAction, account_name};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::admin::AdminSettings;
 use super::names::{ChangeKind, ChangeName};
 
 /// A change that was made by hand, or by a node that stopped payouts.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangeByHand {
     /// Log index of the change.
     pub index: u64,
@@ -19,11 +22,33 @@ pub struct ChangeByHand {
     pub reason: String,
     /// What was changed.
     pub change: ChangeName,
-    /// The payout or the address it is about; null when it is about neither.
+    /// The payout, address, block or account it is about; null when it is about none.
     pub about: Option<String>,
     /// The whole set of settings that came into force; only where settings were changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settings: Option<AdminSettings>,
+}
+
+impl ChangeByHand {
+    /// With the name of the account that it is about, for as long as there is that account.
+    pub(crate) fn read(view: &LedgerView<'_>, mut audit: Audit) -> Result<Self, StateError> {
+        if let view::Change::UserManaged(managed) = &mut audit.change
+            && let Some(user) = view.user(managed.user_id)?
+        {
+            managed.name = user.name;
+        }
+        Ok(audit.into())
+    }
+
+    /// Whether each word of a search is in its author, kind, subject or reason, in any case.
+    pub(crate) fn has_words(&self, search: &str) -> bool {
+        let about = self.about.as_deref().unwrap_or_default();
+        let text =
+            format!("{} {} {about} {}", self.author, self.change, self.reason).to_lowercase();
+        search
+            .split_whitespace()
+            .all(|word| text.contains(&word.to_lowercase()))
+    }
 }
 
 impl From<Audit> for ChangeByHand {
@@ -66,6 +91,18 @@ impl From<&view::Change> for ChangeKind {
             view::Change::BanLifted { .. } => Self::BanLifted,
             view::Change::StrayAcknowledged { .. } => Self::BlockAcknowledged,
             view::Change::BlockConfirmed { .. } => Self::BlockConfirmed,
+            view::Change::WorkerBanned { .. } => Self::WorkerBanned,
+            view::Change::UserManaged(managed) => match managed.action() {
+                UserAction::Created => Self::AccountCreated,
+                UserAction::RoleSet => Self::RoleSet,
+                UserAction::Activated => Self::AccountActivated,
+                UserAction::Suspended => Self::AccountSuspended,
+                UserAction::Unlocked => Self::AccountUnlocked,
+                UserAction::FactorsRemoved => Self::FactorsRemoved,
+                UserAction::CredentialsEnded => Self::AccountLoggedOut,
+                UserAction::Deleted => Self::AccountDeleted,
+                UserAction::PasswordSet => Self::PasswordSet,
+            },
         }
     }
 }
@@ -86,12 +123,27 @@ fn about(change: &view::Change) -> Option<String> {
         C::StrayAcknowledged { hash, .. } | C::BlockConfirmed { hash, .. } => {
             Some(hex::encode(hash))
         }
-        C::FundsMoved(funds) => Some(format!(
-            "{} from {} to {}",
-            funds.amount_atomic,
-            account_name(funds.from()),
-            account_name(funds.to())
-        )),
+        C::FundsMoved(funds) => {
+            let (from, to) = (account_name(funds.from()), account_name(funds.to()));
+            let moved = format!("{} from {from} to {to}", funds.amount_atomic);
+            Some(match funds.miner.as_str() {
+                "" => moved,
+                miner => format!("{moved} of {miner}"),
+            })
+        }
+        C::WorkerBanned { miner, worker, .. } => Some(format!("{miner}.{worker}")),
+        C::UserManaged(managed) => {
+            let name = match managed.name.as_str() {
+                "" => format!("account {:016x}", managed.user_id),
+                name => name.to_owned(),
+            };
+            Some(match managed.action() {
+                UserAction::Created | UserAction::RoleSet => {
+                    format!("{name}, role {}", role_name(managed.role()))
+                }
+                _ => name,
+            })
+        }
         C::Settings(_) | C::Paused | C::Resumed | C::PayoutsReconciled { .. } => None,
     }
 }

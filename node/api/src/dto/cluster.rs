@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 use super::Decimal;
 use super::names::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
+use super::panel::Vitals;
 
 /// How the cluster is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -19,7 +20,7 @@ pub enum Health {
 }
 
 /// The answer of `GET /admin/v1/cluster`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct ClusterStatus {
     /// The cluster, in hexadecimal.
     pub cluster_id: String,
@@ -51,7 +52,7 @@ pub struct ClusterStatus {
 }
 
 /// One member, as the leader and the member itself describe it.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct ClusterNode {
     /// Its id.
     pub id: u64,
@@ -108,6 +109,10 @@ pub struct ClusterNode {
     pub public: Option<PublicFacts>,
     /// What is wrong with it, in words.
     pub errors: Vec<String>,
+    /// Its daemons, alarms, backups and certificates; null while it does not answer, or is of an older
+    /// program.
+    #[serde(default)]
+    pub vitals: Option<Vitals>,
 }
 
 /// What the operator of a node lets strangers know.

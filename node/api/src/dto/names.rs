@@ -1,7 +1,8 @@
 //! The closed sets of words in answers: those of the API itself, and those whose words the ledger
 //! gives.
 
-use raftpool_ledger::command::{NetworkFeePayer, Scheme};
+use raftpool_ledger::command::{NetworkFeePayer, Registration, Role as OperatorRole, Scheme};
+use raftpool_ledger::operators::role_name;
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::SCHEMES;
@@ -98,6 +99,16 @@ words! {
         BlockAcknowledged = "block_acknowledged",
         BlockConfirmed = "block_confirmed",
         FundsMoved = "funds_moved",
+        WorkerBanned = "worker_banned",
+        AccountCreated = "account_created",
+        AccountActivated = "account_activated",
+        AccountSuspended = "account_suspended",
+        AccountUnlocked = "account_unlocked",
+        AccountLoggedOut = "account_logged_out",
+        AccountDeleted = "account_deleted",
+        RoleSet = "role_set",
+        FactorsRemoved = "factors_removed",
+        PasswordSet = "password_set",
     }
     /// Whom one node refuses.
     BanKind as "BanKind" {
@@ -216,6 +227,17 @@ words_of_the_ledger! {
     EntryKindName of EntryKind: ENTRY_KINDS.into_iter(), entry_kind_name;
     /// Length of a span of time.
     StepName of Step: Step::ALL.into_iter(), step_name;
+    /// What an operator may do; each role may what those before it may.
+    OperatorRoleName of OperatorRole: [
+        OperatorRole::Viewer,
+        OperatorRole::Support,
+        OperatorRole::Cashier,
+        OperatorRole::Owner,
+    ].into_iter(), role_name;
+    /// Who may make an account: everybody, whom an operator approves, or nobody.
+    RegistrationName of Registration:
+        [Registration::Open, Registration::Approved, Registration::Closed].into_iter(),
+        registration_name;
 }
 
 /// Where a found block stands.
@@ -226,6 +248,10 @@ pub type PayoutStageName = Word<PayoutStage>;
 pub type IncidentName = Word<IncidentKind>;
 /// What was changed by hand.
 pub type ChangeName = Word<ChangeKind>;
+/// Whom one node refuses.
+pub type BanKindName = Word<BanKind>;
+/// Why a miner with a balance would not be paid.
+pub type LeftOutName = Word<LeftOutReason>;
 /// What miners are ordered by.
 pub type RankingName = Word<Ranking>;
 /// Why everything has to be asked for anew.
@@ -271,6 +297,14 @@ pub(crate) fn level_name(level: ReserveLevel) -> &'static str {
         ReserveLevel::Low => "low",
         ReserveLevel::Exhausted => "exhausted",
         ReserveLevel::Stopped => "stopped",
+    }
+}
+
+fn registration_name(registration: Registration) -> &'static str {
+    match registration {
+        Registration::Open => "open",
+        Registration::Approved => "approved",
+        Registration::Closed => "closed",
     }
 }
 

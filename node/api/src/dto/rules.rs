@@ -9,16 +9,17 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::admin::Source;
-use super::names::{LeftOutReason, SchemeName};
+use super::names::{LeftOutName, SchemeName};
 use super::payout::{PayoutSummary, Transfer, transfers_of};
-use super::word::Word;
 use super::{Decimal, Page, PageBack};
 
 /// The body of `POST /admin/v1/payouts/approve` and `.../reject`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DecisionRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why; the reason of a rejection is public.
     pub reason: String,
@@ -43,10 +44,12 @@ pub struct AbandonRequest {
 }
 
 /// The body of `POST /admin/v1/holds`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why; it is for operators only.
     pub reason: String,
@@ -57,10 +60,12 @@ pub struct HoldRequest {
 }
 
 /// The body of `POST /admin/v1/miners/preferences`: the whole set, as it shall be.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PreferencesRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -73,7 +78,7 @@ pub struct PreferencesRequest {
 }
 
 /// The answer of `/admin/v1/miners/{address}`: what one miner is paid by.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct MinerTerms {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -108,7 +113,7 @@ pub struct Preferences {
 }
 
 /// The answer of `GET /admin/v1/holds`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Holds {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -119,7 +124,7 @@ pub struct Holds {
 }
 
 /// An address that is not paid for the time being.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Hold {
     /// Which.
     pub address: String,
@@ -132,7 +137,7 @@ pub struct Hold {
 }
 
 /// The answer of `GET /admin/v1/payouts`: newest first.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct History {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -145,7 +150,7 @@ pub struct History {
 }
 
 /// A payout in the history.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct HistoryEntry {
     /// Sums and status.
     #[serde(flatten)]
@@ -159,7 +164,7 @@ pub struct HistoryEntry {
 }
 
 /// What the chain says of the nonce of the open payout, seen by the leader.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NonceInsight {
     /// The payout.
     pub payout_id: u64,
@@ -178,7 +183,7 @@ pub struct NonceInsight {
 }
 
 /// The answer of `GET /admin/v1/payouts/simulation`: what a payout run would do now.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Simulation {
     /// What stands in the way at this moment; empty when a payout would be reserved.
     pub obstacles: Vec<String>,
@@ -201,14 +206,14 @@ pub struct Simulation {
 }
 
 /// A miner with a balance who would not be paid.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct LeftOut {
     /// Who.
     pub address: String,
     /// The balance.
     pub balance_atomic: Decimal,
     /// Why.
-    pub reason: Word<LeftOutReason>,
+    pub reason: LeftOutName,
     /// The threshold, or why it is held or the wallet refused it; null for the others.
     pub detail: Option<String>,
 }
@@ -264,10 +269,12 @@ impl HistoryEntry {
     ) -> Self {
         let summary = PayoutSummary::from(&payout);
         let executed = summary.topoheight.zip(stable_topoheight);
+        let approvals = payout.first_approval.into_iter().chain(payout.approval);
+        let authors = approvals.map(|approval| approval.author);
         Self {
             confirmations: executed.map(|(at, stable)| (stable + 1).saturating_sub(at)),
             summary,
-            approved_by: payout.approval.map(|approval| approval.author),
+            approved_by: authors.reduce(|first, second| format!("{first}, {second}")),
             transfers: with_payees.then(|| transfers_of(payout.payees)),
         }
     }

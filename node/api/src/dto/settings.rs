@@ -3,16 +3,21 @@
 //!
 //! They have the keys and values of the configuration's `[settings]` section, except that amounts are
 //! decimal text, as everywhere.
+//!
+//! What may surprise: the command line of the release before accounts refuses settings that it does not
+//! know, and sends a whole set without them. So newer ones are left out while they have their default,
+//! and stay as they are unless a request shows that its sender knows them.
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::command::{NetworkFeePayer, Scheme, Settings};
+use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, Settings};
 use raftpool_ledger::settings::{offer, offered, scheme_of_name};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::{FeePayer, SchemeName};
+use super::names::{FeePayer, RegistrationName, SchemeName};
 use super::word::Word;
 use crate::typed::shorten;
 
@@ -38,6 +43,9 @@ pub enum SettingsError {
     /// Nobody of that name bears a fee.
     #[error("network_fee_payer: \"{0}\" is unknown; known are miners and pool")]
     UnknownPayer(String),
+    /// No such way of making accounts.
+    #[error("registration: \"{0}\" is unknown; known are open, approved and closed")]
+    UnknownRegistration(String),
     /// This program has no such setting.
     #[error("settings: unknown field `{0}`; a program of another version may have it")]
     UnknownSetting(String),
@@ -51,7 +59,7 @@ macro_rules! settings {
         { $($(#[$about_after:meta])+ $after:ident: $kind_after:ty,)+ }
     ) => {
         /// The pool's settings: the whole set.
-        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         pub struct AdminSettings {
             $($(#[$about])+ pub $field: $kind,)+
             /// Schemes a miner may choose.
@@ -60,6 +68,7 @@ macro_rules! settings {
             /// What only a newer program knows: it is sent back as it came, and no program takes what it
             /// does not know.
             #[serde(flatten)]
+            #[schema(ignore)]
             pub unknown: BTreeMap<String, Value>,
         }
 
@@ -67,10 +76,11 @@ macro_rules! settings {
             /// Every setting with its value as the configuration writes it; none for a limit that is
             /// not there.
             pub fn entries(&self) -> Vec<(&str, Option<String>)> {
+                let all = self.clone().with_defaults();
                 let mut entries = vec![
-                    $((stringify!($field), json!(self.$field)),)+
-                    ("schemes", json!(self.schemes)),
-                    $((stringify!($after), json!(self.$after)),)+
+                    $((stringify!($field), json!(all.$field)),)+
+                    ("schemes", json!(all.schemes)),
+                    $((stringify!($after), json!(all.$after)),)+
                 ];
                 let unknown = self.unknown.iter();
                 entries.extend(unknown.map(|(name, value)| (name.as_str(), value.clone())));
@@ -155,6 +165,35 @@ settings! {
         /// Who bears the network fee of payouts.
         #[serde(default = "miners")]
         network_fee_payer: FeePayer,
+        /// Whether a payout that waits for an approval needs those of two operators; absent: no.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        payout_two_approvals: Option<bool>,
+        /// Who may make an account; absent: "open".
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        registration: Option<RegistrationName>,
+    }
+}
+
+impl AdminSettings {
+    /// The same, with the values in force of those settings that neither it nor `other`, the other set
+    /// of its request, names.
+    pub(crate) fn keeping(mut self, other: Option<&Self>, in_force: Option<&Self>) -> Self {
+        let Some(in_force) = in_force else {
+            return self;
+        };
+        if other.is_none_or(|other| other.payout_two_approvals.is_none()) {
+            self.payout_two_approvals = self.payout_two_approvals.or(in_force.payout_two_approvals);
+        }
+        if other.is_none_or(|other| other.registration.is_none()) {
+            self.registration = self.registration.or_else(|| in_force.registration.clone());
+        }
+        self
+    }
+
+    fn with_defaults(mut self) -> Self {
+        self.payout_two_approvals.get_or_insert(false);
+        self.registration.get_or_insert(Registration::Open.into());
+        self
     }
 }
 
@@ -239,6 +278,31 @@ impl Setting<i32> for FeePayer {
         match self {
             Word::Known(payer) => Ok(payer.into()),
             Word::Unknown(name) => Err(SettingsError::UnknownPayer(shorten(&name))),
+        }
+    }
+}
+
+impl Setting<bool> for Option<bool> {
+    fn shown(held: bool) -> Self {
+        held.then_some(true)
+    }
+
+    fn held(self, _: &'static str) -> Result<bool, SettingsError> {
+        Ok(self.unwrap_or_default())
+    }
+}
+
+impl Setting<i32> for Option<RegistrationName> {
+    fn shown(held: i32) -> Self {
+        let registration = Registration::try_from(held).unwrap_or_default();
+        (registration != Registration::Open).then(|| registration.into())
+    }
+
+    fn held(self, _: &'static str) -> Result<i32, SettingsError> {
+        match self {
+            None => Ok(Registration::Open.into()),
+            Some(Word::Known(registration)) => Ok(registration.into()),
+            Some(Word::Unknown(name)) => Err(SettingsError::UnknownRegistration(shorten(&name))),
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// Where an answer comes from.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 pub struct Source {
     /// The node that answers.
     pub node_id: u64,

@@ -2,12 +2,13 @@
 
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::admin::Source;
 use super::{Decimal, Hash};
 
 /// How many stray blocks there are.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 pub struct StrayCounts {
     /// Those that are kept.
     pub kept: u64,
@@ -16,7 +17,7 @@ pub struct StrayCounts {
 }
 
 /// The answer of `GET /admin/v1/blocks/stray`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct StrayBlocks {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -36,7 +37,7 @@ pub struct StrayBlocks {
 }
 
 /// A block that pays the pool's address and that the books do not have, or gave up.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct StrayBlock {
     /// Its hash.
     pub hash: Hash,
@@ -57,10 +58,12 @@ pub struct StrayBlock {
 }
 
 /// The body of `POST /admin/v1/blocks/acknowledge`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcknowledgeRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// What came of looking at it.
     pub reason: String,
@@ -69,10 +72,12 @@ pub struct AcknowledgeRequest {
 }
 
 /// The body of `POST /admin/v1/blocks/confirm`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// How it is known.
     pub reason: String,

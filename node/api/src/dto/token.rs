@@ -4,13 +4,14 @@
 
 use raftpool_ledger::view::{self, Beginning};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::Page;
 use super::admin::Source;
 use super::names::ChangeName;
 
 /// The answer of `/admin/v1/tokens`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct TokenRules {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -21,7 +22,7 @@ pub struct TokenRules {
 }
 
 /// What holds for the tokens of one address.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct TokenRule {
     /// The address.
     pub address: String,
@@ -32,7 +33,7 @@ pub struct TokenRule {
 }
 
 /// The answer of `/admin/v1/tokens/{address}`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Tokens {
     /// The node that answers and who leads.
     #[serde(flatten)]
@@ -46,7 +47,7 @@ pub struct Tokens {
 }
 
 /// A token, as far as anybody but its owner knows it.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Token {
     /// What it is called by: 16 hex digits.
     pub id: String,
@@ -71,10 +72,12 @@ pub struct Token {
 }
 
 /// The body of `POST /admin/v1/tokens/make`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MakeTokenRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -92,10 +95,12 @@ pub struct MakeTokenRequest {
 }
 
 /// The body of `POST /admin/v1/tokens/revoke`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RevokeTokenRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -106,10 +111,12 @@ pub struct RevokeTokenRequest {
 }
 
 /// The body of `POST /admin/v1/tokens/require`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RequireTokenRequest {
-    /// Who asks.
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Why.
     pub reason: String,
@@ -121,7 +128,7 @@ pub struct RequireTokenRequest {
 
 /// The answer to `POST /admin/v1/tokens/make`. It cannot be printed for debugging, so that a token
 /// gets into no log.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, ToSchema)]
 pub struct TokenMade {
     /// Log index of the change.
     pub index: u64,

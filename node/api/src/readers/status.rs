@@ -43,6 +43,13 @@ impl Status {
     ) -> Result<Self, StateError> {
         let open = view.open_payout()?;
         let approval = open.as_ref().and_then(|payout| payout.approval.clone());
+        let first = open
+            .as_ref()
+            .and_then(|payout| payout.first_approval.clone());
+        let approvals = first.into_iter().chain(approval.clone());
+        let needing = open
+            .as_ref()
+            .filter(|payout| payout.awaits_approval() || approval.is_some());
         let changes = view.audits(None, CHANGES_SHOWN)?;
         Ok(Self {
             source,
@@ -50,11 +57,9 @@ impl Status {
             payout_step: leader.as_ref().and_then(|node| node.payout_status.clone()),
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
-            approval: approval.map(|approval| Approval {
-                author: approval.author,
-                reason: approval.reason,
-                approved_at_ms: approval.approved_at_ms,
-            }),
+            approval: approval.map(Approval::from),
+            approvals: approvals.map(Approval::from).collect(),
+            approvals_needed: needing.map_or(0, |payout| 1 + u32::from(payout.needs_two_approvals)),
             nonce,
             open_payout: open.map(PayoutDetail::from),
             settings: view.settings()?.map(AdminSettings::from),

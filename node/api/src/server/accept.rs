@@ -16,6 +16,7 @@ use super::http2::{Requests, serve_http_2};
 use super::https::Way;
 use super::serving::{Answering, Patience, end_all, serve_http_1};
 use super::tls::{Arrived, Stream, TlsPort, is_http_2};
+use crate::visitor::is_among;
 
 /// Pause after a failed accept, so that a lack of file descriptors is not a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -92,6 +93,8 @@ pub(crate) struct Door {
     tls: Option<TlsPort>,
     gate: Gate,
     bounds: Arc<Bounds>,
+    /// The networks that may connect; none: all.
+    peers: Arc<[IpNet]>,
 }
 
 impl Door {
@@ -102,7 +105,14 @@ impl Door {
             tls,
             gate: Gate::new(places, &bounds.proxies),
             bounds: Arc::new(bounds),
+            peers: Arc::default(),
         }
+    }
+
+    /// The same for these networks alone, if any are given: others are closed on before they take a place.
+    pub(crate) fn only_from(self, networks: Vec<IpNet>) -> Self {
+        let peers = networks.into();
+        Self { peers, ..self }
     }
 
     /// Serves one connection until it ends or `stopped` changes.
@@ -157,6 +167,9 @@ async fn accept(listener: TcpListener, door: Door, mut stopped: watch::Receiver<
             _ = stopped.changed() => break,
         };
         match accepted {
+            Ok((_, peer)) if !door.peers.is_empty() && !is_among(&door.peers, peer.ip()) => {
+                tracing::debug!(%peer, "a connection from a network that is not allowed, closed");
+            }
             Ok((stream, peer)) => {
                 let Some(client) = door.gate.admit(peer) else {
                     tracing::debug!(%peer, "too many connections, closed");

@@ -59,6 +59,8 @@ async fn the_command_line_reads_what_the_admin_socket_answers() -> anyhow::Resul
     check_admin(&socket, paths::TOKEN_RULES).await?;
     check_admin(&socket, paths::TOKENS.of(ALICE)).await?;
     check_admin(&socket, paths::BANS).await?;
+    check_admin(&socket, paths::MINERS).await?;
+    check_admin(&socket, paths::USERS).await?;
     check_admin(&socket, paths::STRAY_BLOCKS).await?;
     check_admin(&socket, paths::BLOCK_SIMULATION).await?;
     let (_, cluster) = socket

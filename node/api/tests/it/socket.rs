@@ -31,6 +31,11 @@ pub struct AdminSocket {
 
 impl AdminSocket {
     pub async fn over(cluster: &Arc<MemoryCluster>) -> anyhow::Result<Self> {
+        Self::with(parts(cluster)).await
+    }
+
+    /// With these parts, but for the nodes, bans and payouts, which it keeps for the test.
+    pub async fn with(parts: AdminParts) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
         let control = Arc::new(TestControl::default());
@@ -40,7 +45,7 @@ impl AdminSocket {
             control: control.clone(),
             bans: bans.clone(),
             payouts: payouts.clone(),
-            ..parts(cluster)
+            ..parts
         };
         let server = AdminServer::start(&path, parts).await?;
         let http = reqwest::Client::builder()
@@ -147,6 +152,7 @@ pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
         bans: Arc::new(TestBans::default()),
         payouts: Arc::new(TestPayouts::default()),
         backups: Arc::new(NoBackups),
+        accounts: None,
     }
 }
 

@@ -1,0 +1,231 @@
+// The admin panel on three real nodes. The tests build on each other, and the last one kills a node.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { look } from "./look.mjs";
+import { button, dialog, field, link, loggedIn, PASSWORD, sendPassword, visit } from "./person.mjs";
+import { json, until } from "./pool.mjs";
+
+const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const TELLER = { name: "teller", password: PASSWORD };
+/** A block has to be found and to mature first. */
+const PAYOUT_DEADLINE_MS = 400_000;
+
+export function panelTests(world) {
+  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
+  story("an owner asks for two approvals, with before and after, and fills the reserve", setUp);
+  story("an owner makes a cashier of a viewer, who had no buttons", promote);
+  story("on a phone: a miner is found, held, banned and given a token", support, { view: "phone" });
+  story("two operators approve a payout on two nodes while the leader is killed", approve);
+}
+
+const open = (page, section) => link(page.getByRole("navigation"), section).click();
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+const row = (within, hasText) => within.getByRole("row").filter({ hasText });
+
+/** Logs in, and gives the password again whenever a slow machine has let the proof grow old. */
+async function enter(page, world, node, { name, password } = world.pool.operator()) {
+  await page.goto(world.pool.panel(node));
+  await sendPassword(page, name, password);
+  await loggedIn(page);
+  await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
+    await asked.fill(password);
+    await asked.press("Enter");
+  });
+}
+
+/** Fills the dialog that is open, and sends it. */
+async function send(page, fields) {
+  for (const [label, text] of Object.entries({ Reason: "a test", ...fields })) {
+    await field(dialog(page), label).fill(text);
+  }
+  await field(dialog(page), "Reason").press("Enter");
+}
+
+async function confirm(page, fields = {}) {
+  await send(page, fields);
+  await field(dialog(page), "Reason").waitFor({ state: "detached" });
+}
+
+async function change(page, label, fields = {}, within = page) {
+  await button(within, label).click();
+  await confirm(page, fields);
+}
+
+async function search(page, text) {
+  await page.getByRole("searchbox").fill(text);
+  await button(page, "Search").click();
+}
+
+async function setUp(page, world) {
+  await page.goto(`${world.pool.api(1)}/panel`);
+  await page.getByText("has an address of its own").waitFor();
+  await enter(page, world, 1);
+  await region(page, "Node 3").getByText("Node certificate ends").waitFor();
+  await open(page, "Settings");
+  await field(page, "Approval above (XEL)").fill("1,000");
+  await page.getByText("can be read in two ways").waitFor();
+  await field(page, "Approval above (XEL)").fill("0");
+  await field(page, "Approvals needed").selectOption("Two operators");
+  await look(page, "panel-settings");
+  await button(page, "Review").click();
+  const difference = [
+    "Approval above (XEL)",
+    "Not set",
+    "0",
+    "Approvals needed",
+    "One operator",
+    "Two operators",
+  ];
+  const cells = async () => {
+    await row(dialog(page), "Two operators").waitFor();
+    return dialog(page).locator("td").allTextContents();
+  };
+  assert.deepEqual(await cells(), difference);
+  await look(page, "panel-review");
+  await confirm(page, { Reason: "<b>four eyes</b>" });
+  await open(page, "Money");
+  await button(page, "Move funds").click();
+  await field(page, "From").selectOption("Deposits");
+  await confirm(page, { "Amount (XEL)": "0,00000005" });
+  await page.getByText("Risk of ruin").waitFor();
+  await look(page, "panel-money");
+  await open(page, "Audit log");
+  await row(page, "0.00000005 XEL from deposits to reserve").waitFor();
+  await button(row(page, "<b>four eyes</b>"), "Show settings").click();
+  assert.deepEqual(await cells(), difference);
+}
+
+async function promote(page, world) {
+  const file = join(world.pool.directory, "teller-password");
+  writeFileSync(file, PASSWORD, { mode: 0o600 });
+  await world.pool.run([
+    "account",
+    "create",
+    world.pool.config(1),
+    TELLER.name,
+    "--role=viewer",
+    "--reason=a test",
+    `--password-file=${file}`,
+  ]);
+  await enter(page, world, 2, TELLER);
+  await open(page, "Payouts");
+  await page.getByText("Payouts are running").waitFor();
+  assert.equal(await button(page, "Pause").count(), 0);
+  await visit(world, async function owner(other) {
+    await enter(other, world, 3);
+    await open(other, "Accounts");
+    await link(other, TELLER.name).waitFor();
+    await look(other, "panel-accounts");
+    await link(other, TELLER.name).click();
+    await button(other, "Change role").click();
+    await field(other, "Role").selectOption("Cashier");
+    await confirm(other);
+    await look(other, "panel-account");
+    await button(page, "Pause").waitFor();
+    await change(other, "End sessions");
+    await button(other, "Log out").click();
+    await button(other, "Log in").waitFor();
+  });
+  await button(page, "Log in").waitFor();
+  await look(page, "panel-login");
+}
+
+async function support(page, world) {
+  await enter(page, world, 3, TELLER);
+  await open(page, "Miners");
+  await page.getByTitle(ALICE).first().waitFor();
+  await look(page, "panel-miners");
+  await search(page, ` ${ALICE.slice(-8).toUpperCase()}`);
+  await region(page, "Bans").waitFor({ state: "detached" });
+  await page.getByTitle(ALICE).click();
+  await change(page, "Hold payouts", { Reason: "asked for by the miner" });
+  await change(page, "Ban a worker", { Worker: "spare", "Duration (hours)": "1,5" });
+  await change(page, "Change terms", { "Threshold (XEL)": "0.02" });
+  await page.getByText("0.02000000 XEL").waitFor();
+  await change(page, "Make a token", { Label: "cellar", "Valid for (days)": "7" });
+  await dialog(page).getByText("cannot be shown again").waitFor();
+  await page.keyboard.press("Escape");
+  await row(page, "cellar").waitFor();
+  await look(page, "panel-miner");
+  await change(page, "Revoke", {}, row(page, "cellar"));
+  await change(page, "Lift ban", {}, row(page, "spare"));
+  await open(page, "Payouts");
+  await change(page, "End hold", {}, row(page, "asked for by the miner"));
+  await change(page, "Pause");
+  await change(page, "Resume");
+  await open(page, "Audit log");
+  await search(page, "teller");
+  await row(page, "Settings changed").first().waitFor({ state: "detached" });
+  await row(page, "Worker banned").waitFor();
+  await look(page, "panel-audit");
+}
+
+async function approve(page, world) {
+  const read = (node, path) => json(`${world.pool.api(node)}/api/v1${path}`);
+  const waiting = async () => (await read(1, "/payouts"))?.items.find((one) => one.awaits_approval);
+  const { id } = await until("a payout that waits", waiting, PAYOUT_DEADLINE_MS);
+  const leader = await until("a leader", async () => (await read(1, "/nodes"))?.leader_id);
+  const [first, second] = [1, 2, 3].filter((node) => node !== leader);
+  const payout = (within) => region(within, `Payout ${id}`);
+  await visit(world, async function cashier(other) {
+    await enter(other, world, first, TELLER);
+    await open(other, "Payouts");
+    await change(other, "Approve", { Reason: "payees checked" });
+    await other.getByText("Another operator has to approve").waitFor();
+    assert.equal(await button(other, "Approve").count(), 0);
+  });
+
+  // The session is opened on the node that dies; cookies hold for every port of a host.
+  await enter(page, world, leader);
+  await page.goto(`${world.pool.panel(second)}/panel/payouts`);
+  await payout(page).getByText("1 of 2 approvals").waitFor();
+  const before = await read(second, `/payouts/${id}`);
+  assert.deepEqual([before.status, before.variants], ["reserved", []]);
+  for (const { address } of before.transfers) await link(payout(page), address).waitFor();
+  await button(page, "Simulate").click();
+  await page.getByText("Simulated").waitFor();
+  await look(page, "panel-payouts");
+  const health = await page.context().newPage();
+  await health.goto(world.pool.panel(first));
+  await button(
+    health.getByRole("listitem").filter({ hasText: "approv" }).first(),
+    "Runbook",
+  ).click();
+  await dialog(health).getByText("Its payees wait.").waitFor();
+  await look(health, "panel-runbook");
+  await health.keyboard.press("Escape");
+  await look(health, "panel-health");
+  await health.close();
+
+  await button(page, "Approve").click();
+  await world.pool.kill(leader);
+  await sendThroughElection(page);
+  await until(
+    "the payout to be confirmed",
+    async () => (await read(first, `/payouts/${id}`))?.status === "confirmed",
+    PAYOUT_DEADLINE_MS,
+  );
+  await row(region(page, "History"), `teller, ${world.pool.operator().name}`)
+    .getByText("Confirmed")
+    .waitFor();
+  await button(page, `Payout ${id}`).click();
+  await dialog(page)
+    .getByText((await read(first, `/payouts/${id}`)).tx_hash)
+    .waitFor();
+}
+
+/** While nobody leads the dialog says so, and the operator presses again. */
+async function sendThroughElection(page) {
+  await field(dialog(page), "Reason").fill("sum checked");
+  await until("the approval", async () => {
+    const answered = page.waitForResponse(
+      (answer) => answer.url().endsWith("/approve") && answer.status() !== 403,
+    );
+    await button(dialog(page), "Approve").click();
+    await dialog(page).locator("[aria-busy=true]").first().waitFor({ state: "detached" });
+    return (await answered).status() < 500;
+  });
+  await page.keyboard.press("Escape");
+}

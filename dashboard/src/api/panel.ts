@@ -1,0 +1,100 @@
+// What the panel asks of its listener, typed by the document that the server makes of its paths.
+
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { useEffect } from "react";
+import type { components, paths } from "./panel-schema";
+import { ask } from "./private";
+
+export const ADMIN = "/admin/v1";
+export const PANEL_KEY = ["panel"];
+const REFRESH_MS = 4_000;
+/** Pages of a search that are asked for unbidden while nothing is found. */
+const EMPTY_PAGES_MAX = 20;
+
+type Below<P> = P extends `${typeof ADMIN}${infer Rest}` ? Rest : never;
+type Served<M extends string> = {
+  [P in keyof paths as paths[P] extends Record<M, object> ? Below<P> : never]: paths[P][M &
+    keyof paths[P]];
+};
+type Json<T> = { content: { "application/json": T } };
+type AnswerOf<O> = O extends { responses: { 200: Json<infer T> } } ? T : never;
+
+export type Schemas = components["schemas"];
+export type ReadPath = keyof Served<"get">;
+export type ChangePath = keyof Served<"post">;
+export type Read<P extends ReadPath> = AnswerOf<Served<"get">[P]>;
+export type Done<P extends ChangePath> = AnswerOf<Served<"post">[P]>;
+/** What is sent beside the reason. */
+export type Sent<P extends ChangePath> = Served<"post">[P] extends { requestBody: Json<infer T> }
+  ? Omit<T, "reason">
+  : never;
+
+type Query = Record<string, string | number | null | undefined>;
+
+/** Reads a path, with `of` in place of its part in braces, and keeps it fresh. */
+export function useRead<P extends ReadPath>(
+  path: P,
+  { of = "", isOnce = false }: { of?: string; isOnce?: boolean } = {},
+) {
+  const url = ADMIN + path.replace(/\{.*\}/, () => encodeURIComponent(of));
+  return useQuery({
+    queryKey: [...PANEL_KEY, url],
+    queryFn: ({ signal }) => ask<Read<P>>("GET", url, undefined, signal),
+    refetchInterval: ({ state }) => (isOnce || state.data === undefined ? false : REFRESH_MS),
+    refetchOnWindowFocus: ({ state }) => !isOnce && state.data !== undefined,
+  });
+}
+
+/** Reads a list page by page. A search looks at a bounded number of rows, so a page may be empty. */
+export function useList<P extends ReadPath, Row>(
+  path: P,
+  query: Query,
+  rowsOf: (page: Read<P>) => readonly Row[],
+) {
+  const list = useInfiniteQuery({
+    queryKey: [...PANEL_KEY, path, query],
+    initialPageParam: {} as Query,
+    queryFn: ({ pageParam, signal }) =>
+      ask<Read<P>>(
+        "GET",
+        `${ADMIN}${path}?${textOf({ ...query, ...pageParam })}`,
+        undefined,
+        signal,
+      ),
+    getNextPageParam: (page) => cursorOf(page as object),
+    refetchInterval: ({ state }) =>
+      query.search || state.data?.pages.length !== 1 ? false : REFRESH_MS,
+  });
+  const pages = list.data?.pages;
+  const rows = pages?.flatMap(rowsOf);
+  const count = pages?.length ?? 0;
+  const isLooking = rows?.length === 0 && list.hasNextPage && count < EMPTY_PAGES_MAX;
+  const { fetchNextPage } = list;
+  useEffect(() => {
+    if (isLooking && count > 0) void fetchNextPage();
+  }, [isLooking, count, fetchNextPage]);
+  return { ...list, first: pages?.[0], data: isLooking ? undefined : rows };
+}
+
+export function readOnce<P extends ReadPath>(path: P) {
+  return ask<Read<P>>("GET", ADMIN + path);
+}
+
+export function change<P extends ChangePath>(path: P, sent: Sent<P>, reason: string) {
+  return ask<Done<P>>("POST", ADMIN + path, { ...sent, reason });
+}
+
+/** Every `next_x` of a page is what to give as `x`. */
+function cursorOf(page: object): Query | null {
+  const next = Object.entries(page).filter(
+    ([name, value]) => name.startsWith("next_") && value !== null,
+  );
+  return next.length === 0
+    ? null
+    : Object.fromEntries(next.map(([name, value]) => [name.replace("next_", ""), value]));
+}
+
+function textOf(query: Query): URLSearchParams {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
+  return new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+}

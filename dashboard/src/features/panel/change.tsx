@@ -1,0 +1,186 @@
+// Every change is a button that the role may press, and a dialog that asks for the reason. The dialog
+// keeps what the page showed at the click: a page that refreshes behind it cannot make it mean
+// another payout.
+
+import { useRouter } from "@tanstack/react-router";
+import { createContext, type ReactNode, useContext, useEffect, useRef, useState } from "react";
+import { useAction } from "@/api/action";
+import {
+  ADMIN,
+  type ChangePath,
+  change,
+  type Done,
+  PANEL_KEY,
+  type Read,
+  type Schemas,
+  type Sent,
+} from "@/api/panel";
+import { audit, frame as words } from "@/lib/messages/panel";
+import { trimmed } from "@/lib/typed";
+import { State } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { Dialog } from "@/ui/dialog";
+import { TextField } from "@/ui/field";
+import { Form } from "@/ui/form";
+import { Code } from "./parts";
+
+const TOLD_MS = 5_000;
+
+type Props<P extends ChangePath> = {
+  path: P;
+  /** What is sent, from the fields by their names. What it throws is shown. */
+  body: (field: (name: string) => string) => Sent<P>;
+  label: string;
+  title?: string;
+  submit?: string;
+  text?: string;
+  /** The address or name that it is about. */
+  about?: string;
+  kind?: "primary" | "plain" | "danger";
+  /** Whether miners get to read the reason. */
+  isPublic?: boolean;
+  onDone?: () => unknown;
+  /** What the dialog shows afterwards, instead of closing. */
+  result?: (answer: Done<P>) => ReactNode;
+  children?: ReactNode;
+};
+
+type Shown = { title: string; content: ReactNode; wide?: boolean };
+type Desk = {
+  operator: Read<"/operator">;
+  show: (shown: Shown | null) => void;
+  tell: (text: string) => void;
+};
+
+const DeskContext = createContext<Desk | null>(null);
+
+export function Changes({
+  operator,
+  children,
+}: {
+  operator: Desk["operator"];
+  children: ReactNode;
+}) {
+  const [shown, show] = useState<Shown | null>(null);
+  const [told, tell] = useState("");
+  const { history } = useRouter();
+  useEffect(() => history.subscribe(() => show(null)), [history]);
+  useEffect(() => {
+    if (told === "") return;
+    const timer = setTimeout(() => tell(""), TOLD_MS);
+    return () => clearTimeout(timer);
+  }, [told]);
+  return (
+    <DeskContext value={{ operator, show, tell }}>
+      {children}
+      <Dialog
+        open={shown !== null}
+        onClose={() => show(null)}
+        title={shown?.title ?? ""}
+        wide={shown?.wide ?? false}
+      >
+        {shown?.content}
+      </Dialog>
+      <div role="status" className="pointer-events-none fixed inset-x-0 bottom-5 z-40 text-center">
+        {told && (
+          <State tone="good" className="panel px-4 py-2.5 shadow-lg">
+            {told}
+          </State>
+        )}
+      </div>
+    </DeskContext>
+  );
+}
+
+export function ChangeButton<P extends ChangePath>(props: Props<P>) {
+  const { show } = useDesk();
+  const { path, label, title = label, kind } = props;
+  if (!useMay(path)) return null;
+  return (
+    <Button
+      kind={kind === "primary" ? kind : "plain"}
+      onClick={() => show({ title, content: <ChangeForm {...props} /> })}
+    >
+      {label}
+    </Button>
+  );
+}
+
+/** Opens something to read. */
+export function ShowButton({
+  label,
+  title,
+  children,
+}: {
+  label: string;
+  title: string;
+  children: ReactNode;
+}) {
+  const { show } = useDesk();
+  return (
+    <button
+      type="button"
+      className="link min-h-7 whitespace-nowrap"
+      onClick={() => show({ title, content: children, wide: true })}
+    >
+      {label}
+    </button>
+  );
+}
+
+export const useOperator = () => useDesk().operator;
+export const useMay = (path: ChangePath) => useOperator().may_post.includes(ADMIN + path);
+
+function useDesk(): Desk {
+  const desk = useContext(DeskContext);
+  if (desk === null) throw new Error("a part of the panel is drawn outside of it");
+  return desk;
+}
+
+function ChangeForm<P extends ChangePath>(props: Props<P>) {
+  const { show, tell } = useDesk();
+  const box = useRef<HTMLDivElement>(null);
+  const send = async () => {
+    const form = new FormData(box.current?.querySelector("form") ?? undefined);
+    const field = (name: string) => trimmed(String(form.get(name) ?? ""));
+    return change(props.path, props.body(field), field("reason"));
+  };
+  const action = useAction<void, Done<P>>(send, {
+    refresh: PANEL_KEY,
+    onDone: (answer) => {
+      const title = audit.kinds[(answer as Pick<Schemas["Changed"], "change">).change];
+      tell(title);
+      props.onDone?.();
+      if (props.result) show({ title, content: props.result(answer) });
+      // Another dialog may be open by now.
+      else if (box.current) show(null);
+    },
+  });
+  return (
+    <div ref={box}>
+      <Form
+        action={action}
+        submit={props.submit ?? props.label}
+        kind={props.kind ?? "primary"}
+        onSubmit={() => action.run()}
+        beside={
+          <Button kind="quiet" onClick={() => show(null)}>
+            {words.cancel}
+          </Button>
+        }
+      >
+        {props.about && <Code>{props.about}</Code>}
+        {props.text && <p>{props.text}</p>}
+        {props.children}
+        <TextField
+          name="reason"
+          label={words.reason}
+          hint={props.isPublic ? words.reasonPublic : words.reasonKept}
+          required
+          maxLength={500}
+          autoComplete="off"
+        />
+      </Form>
+    </div>
+  );
+}

@@ -1,0 +1,124 @@
+// What stands around every section.
+
+import { Link, useParams } from "@tanstack/react-router";
+import {
+  Activity,
+  Coins,
+  LogOut,
+  Pickaxe,
+  ScrollText,
+  Send,
+  SlidersHorizontal,
+  Users,
+} from "lucide-react";
+import type { ReactNode } from "react";
+import { useAction } from "@/api/action";
+import { door } from "@/api/door";
+import { useStepUp } from "@/api/private";
+import { common } from "@/lib/messages";
+import {
+  accounts,
+  audit,
+  health,
+  miners,
+  money,
+  payouts,
+  roles,
+  settings,
+  frame as words,
+} from "@/lib/messages/panel";
+import { Tag } from "@/ui/badge";
+import { IconButton } from "@/ui/button";
+import { Problem } from "@/ui/form";
+import { StepUpDialog } from "@/ui/login/step-up";
+import { Logo } from "@/ui/logo";
+import { Empty } from "@/ui/panel";
+import { ThemeButton } from "@/ui/theme-button";
+import { Accounts } from "./accounts";
+import { Audit } from "./audit";
+import { useOperator } from "./change";
+import { Health } from "./health";
+import { Miners } from "./miners";
+import { Money } from "./money";
+import { Payouts } from "./payouts";
+import { Settings } from "./settings";
+
+const SECTIONS = [
+  { name: "health", title: health.title, Icon: Activity, Page: Health },
+  { name: "payouts", title: payouts.title, Icon: Send, Page: Payouts },
+  { name: "miners", title: miners.title, Icon: Pickaxe, Page: Miners },
+  { name: "accounts", title: accounts.title, Icon: Users, Page: Accounts },
+  { name: "money", title: money.title, Icon: Coins, Page: Money },
+  { name: "settings", title: settings.title, Icon: SlidersHorizontal, Page: Settings },
+  { name: "audit", title: audit.title, Icon: ScrollText, Page: Audit },
+];
+
+export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => void }) {
+  const operator = useOperator();
+  const { section = "health" } = useParams({ strict: false });
+  const Page = SECTIONS.find(({ name }) => name === section)?.Page;
+  const logOut = useAction(door.logOut, { onDone: onOut });
+  return (
+    <>
+      <a
+        href="#content"
+        className="absolute -top-20 left-4 z-50 rounded-lg bg-accent px-4 py-2 font-medium text-accent-ink focus:top-3"
+      >
+        {common.skip}
+      </a>
+      <Header>
+        <span translate="no" className="truncate text-sm">
+          {operator.name}
+        </span>
+        <Tag>{roles[operator.role]}</Tag>
+        <IconButton label={words.logOut} onClick={() => logOut.run()}>
+          <LogOut size={17} aria-hidden />
+        </IconButton>
+      </Header>
+      <div className="mx-auto flex max-w-[84rem] gap-x-7 gap-y-4 px-6 pt-6 pb-16 max-lg:flex-col max-sm:px-3.5 max-sm:pt-3">
+        <nav aria-label={words.sections} className="shrink-0 lg:w-44">
+          <ul className="grid grid-cols-4 gap-1 sm:grid-cols-7 lg:sticky lg:top-6 lg:grid-cols-1">
+            {SECTIONS.map(({ name, title, Icon }) => (
+              <li key={name}>
+                <Link
+                  to="/panel/$section"
+                  params={{ section: name }}
+                  aria-current={name === section ? "page" : undefined}
+                  className="flex min-h-10 items-center gap-x-2.5 gap-y-0.5 rounded-lg py-1.5 text-muted hover:text-ink aria-[current]:bg-accent-soft aria-[current]:font-medium aria-[current]:text-ink max-lg:flex-col max-lg:text-sm lg:px-3"
+                >
+                  <Icon size={17} aria-hidden />
+                  {title}
+                </Link>
+              </li>
+            ))}
+          </ul>
+        </nav>
+        <main
+          id="content"
+          tabIndex={-1}
+          className="flex min-w-0 flex-1 flex-col gap-4 outline-none"
+        >
+          <Problem>{logOut.error}</Problem>
+          {warning}
+          {Page ? <Page /> : <Empty isPage title={words.unknown} />}
+        </main>
+      </div>
+      <StepUpDialog door={door} request={useStepUp()} />
+    </>
+  );
+}
+
+export function Header({ children }: { children?: ReactNode }) {
+  return (
+    <header className="border-b border-line bg-surface">
+      <div className="mx-auto flex h-14 max-w-[84rem] items-center gap-2 px-6 max-sm:px-3.5">
+        <span className="mr-auto flex shrink-0 items-center gap-2.5 font-semibold tracking-tight">
+          <Logo />
+          {words.title}
+        </span>
+        {children}
+        <ThemeButton />
+      </div>
+    </header>
+  );
+}

@@ -1,0 +1,55 @@
+// Addresses that are not paid for the time being.
+
+import { useList } from "@/api/panel";
+import { columns, payouts as words } from "@/lib/messages/panel";
+import { TextField } from "@/ui/field";
+import { Panel } from "@/ui/panel";
+import { When } from "@/ui/when";
+import { ChangeButton } from "./change";
+import { MinerLink } from "./parts";
+import { List } from "./table";
+
+export function Holds() {
+  const hold = (
+    <ChangeButton
+      path="/holds"
+      {...words.hold}
+      label={words.holdAny}
+      submit={words.hold.label}
+      body={(field) => ({ address: field("address"), is_held: true })}
+    >
+      <TextField name="address" label={columns.address} required spellCheck={false} />
+    </ChangeButton>
+  );
+  return (
+    <Panel title={words.holds} actions={hold} flush>
+      <List
+        list={useList("/holds", { limit: 10 }, (page) => page.items)}
+        empty={words.noHolds}
+        keyOf={(row) => row.address}
+        columns={[
+          { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
+          { name: columns.reason, cell: (row) => row.reason },
+          { name: columns.by, cell: (row) => row.author },
+          { name: columns.when, cell: (row) => <When at_ms={row.since_ms} /> },
+          {
+            name: columns.actions,
+            isNumber: true,
+            cell: (row) => <HoldButton address={row.address} isHeld />,
+          },
+        ]}
+      />
+    </Panel>
+  );
+}
+
+export function HoldButton({ address, isHeld }: { address: string; isHeld: boolean }) {
+  return (
+    <ChangeButton
+      path="/holds"
+      {...(isHeld ? words.unhold : words.hold)}
+      about={address}
+      body={() => ({ address, is_held: !isHeld })}
+    />
+  );
+}

@@ -1,0 +1,153 @@
+// Miners by their address, and one of them.
+
+import { type Read, useList, useRead } from "@/api/panel";
+import { checkAddress } from "@/lib/address";
+import { plainXel } from "@/lib/amount";
+import { addresses } from "@/lib/messages";
+import { columns, settings, miners as words } from "@/lib/messages/panel";
+import { State, Tag } from "@/ui/badge";
+import { CopyLine } from "@/ui/copy";
+import { SelectField, TextField } from "@/ui/field";
+import { PageTitle } from "@/ui/page-title";
+import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { When } from "@/ui/when";
+import { AccountList } from "./accounts";
+import { Bans } from "./bans";
+import { ChangeButton } from "./change";
+import { HoldButton } from "./holds";
+import { Back, Fact, MinerLink, Options, Search, usePlace, Xel } from "./parts";
+import { List } from "./table";
+import { TokenRules, Tokens } from "./tokens";
+import { atomicOf } from "./units";
+
+export function Miners() {
+  const { q, id } = usePlace();
+  // An address gets tokens before it has worked, when no search finds it.
+  const whole = checkAddress(q);
+  const address = id ?? (whole.ok ? whole.address : undefined);
+  return address === undefined ? <Found search={q} /> : <Miner address={address} />;
+}
+
+function Found({ search }: { search: string }) {
+  return (
+    <>
+      <PageTitle title={words.title}>
+        <Search label={words.search} />
+      </PageTitle>
+      <Panel flush>
+        <List
+          list={useList("/miners", { search, limit: 15 }, (page) => page.items)}
+          empty={words.none}
+          keyOf={(row) => row.address}
+          columns={[
+            {
+              name: columns.address,
+              cell: (row) => (
+                <span>
+                  <MinerLink address={row.address} /> {row.is_held && <Tag>{words.held}</Tag>}
+                </span>
+              ),
+            },
+            {
+              name: columns.balance,
+              isNumber: true,
+              cell: (row) => <Xel atomic={row.balance_atomic} />,
+            },
+            { name: words.paid, isNumber: true, cell: (row) => <Xel atomic={row.paid_atomic} /> },
+            {
+              name: words.lastShare,
+              isNumber: true,
+              cell: (row) => <When at_ms={row.last_share_ms || null} />,
+            },
+          ]}
+        />
+      </Panel>
+      {search === "" && (
+        <>
+          <Bans />
+          <TokenRules />
+        </>
+      )}
+    </>
+  );
+}
+
+function Miner({ address }: { address: string }) {
+  return (
+    <>
+      <PageTitle title={words.one}>
+        <Back>{words.back}</Back>
+      </PageTitle>
+      <CopyLine text={address} label={addresses.copy} wrap />
+      <Loaded
+        query={useRead("/miners/{address}", { of: address })}
+        skeleton={<RowsSkeleton cells={1} />}
+      >
+        {(terms) => <Terms {...terms} />}
+      </Loaded>
+      <Tokens address={address} />
+      <Bans address={address} />
+      <Panel title={words.accounts} flush>
+        <AccountList query={{ search: address }} />
+      </Panel>
+    </>
+  );
+}
+
+function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}">) {
+  const own = preferences.own_threshold_atomic;
+  const actions = (
+    <>
+      <ChangeButton
+        path="/miners/preferences"
+        label={words.setTerms}
+        about={address}
+        body={(field) => ({
+          address,
+          payout_threshold_atomic: atomicOf(field("threshold") || "0"),
+          scheme: field("scheme") || null,
+        })}
+      >
+        <TextField
+          name="threshold"
+          label={words.ownThreshold}
+          hint={words.thresholdHint}
+          inputMode="decimal"
+          defaultValue={own ? plainXel(BigInt(own)) : ""}
+        />
+        <SelectField name="scheme" label={words.scheme} defaultValue={preferences.own_scheme ?? ""}>
+          <option value="">{words.poolDefault}</option>
+          <Options names={settings.schemes} />
+        </SelectField>
+      </ChangeButton>
+      <HoldButton address={address} isHeld={hold !== null} />
+    </>
+  );
+  return (
+    <Panel title={words.terms} actions={actions}>
+      {hold && (
+        <p className="mb-2 flex flex-wrap gap-x-3">
+          <State tone="warn">{words.held}</State>
+          <span className="min-w-0">
+            {hold.author}, <When at_ms={hold.since_ms} />: {hold.reason}
+          </span>
+        </p>
+      )}
+      <dl>
+        <Fact name={columns.balance}>
+          <Xel atomic={miner.balance_atomic} />
+        </Fact>
+        <Fact name={words.inFlight}>
+          <Xel atomic={miner.in_flight_atomic} />
+        </Fact>
+        <Fact name={words.threshold}>
+          {!own && <Tag>{words.poolDefault}</Tag>} <Xel atomic={preferences.threshold_atomic} />
+        </Fact>
+        <Fact name={words.scheme}>
+          {!preferences.own_scheme && <Tag>{words.poolDefault}</Tag>}{" "}
+          {settings.schemes[preferences.scheme]}
+        </Fact>
+      </dl>
+    </Panel>
+  );
+}

@@ -1,0 +1,114 @@
+// Small things that several sections show.
+
+import { Link, useNavigate, useSearch } from "@tanstack/react-router";
+import { ArrowLeft, CircleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import { shortAddress } from "@/lib/address";
+import { formatXel } from "@/lib/amount";
+import { units } from "@/lib/messages";
+import { frame as words } from "@/lib/messages/panel";
+import { trimmed } from "@/lib/typed";
+import { Button, buttonClass } from "@/ui/button";
+import { TextField } from "@/ui/field";
+
+/** An amount with every digit: operators compare them. */
+export function Xel({ atomic }: { atomic: string | bigint }) {
+  return (
+    <span className="whitespace-nowrap">
+      {formatXel(atomic, { digits: 8 })} <span className="text-muted">{units.xel}</span>
+    </span>
+  );
+}
+
+export function Code({ children }: { children: ReactNode }) {
+  return (
+    <code translate="no" className="font-mono text-[0.86rem] [overflow-wrap:anywhere]">
+      {children}
+    </code>
+  );
+}
+
+export function MinerLink({ address, isWhole = false }: { address: string; isWhole?: boolean }) {
+  return (
+    <Link
+      to="/panel/$section"
+      params={{ section: "miners" }}
+      search={{ id: address }}
+      title={address}
+      className="link"
+    >
+      <Code>{isWhole ? address : shortAddress(address)}</Code>
+    </Link>
+  );
+}
+
+export function Back({ children }: { children: ReactNode }) {
+  return (
+    <Link to="." search={{}} activeOptions={{ exact: true }} className={buttonClass("quiet")}>
+      <ArrowLeft size={16} aria-hidden />
+      {children}
+    </Link>
+  );
+}
+
+export function Warning({ children }: { children: ReactNode }) {
+  return (
+    <p className="flex gap-2.5 rounded-lg bg-warn-soft px-4 py-2.5 text-sm">
+      <CircleAlert size={16} aria-hidden className="mt-0.5 shrink-0 text-warn" />
+      <span className="min-w-0">{children}</span>
+    </p>
+  );
+}
+
+/** A row of a `dl`. */
+export function Fact({ name, children }: { name: string; children: ReactNode }) {
+  return (
+    <div className="flex flex-wrap items-center justify-between gap-x-4 border-t border-line py-1.5 text-[0.92rem] first:border-0">
+      <dt className="min-w-0 text-muted">{name}</dt>
+      <dd className="ml-auto min-w-0 text-right">{children}</dd>
+    </div>
+  );
+}
+
+/** What is searched for and what is opened, which the address keeps. */
+export function usePlace(): { q: string; id: string | undefined } {
+  const { q = "", id } = useSearch({ from: "/panel" });
+  return { q, id };
+}
+
+export function Search({ label }: { label: string }) {
+  const { q } = usePlace();
+  const navigate = useNavigate();
+  return (
+    <form
+      className="grid w-[26rem] max-w-full grid-cols-[1fr_auto] gap-2"
+      onSubmit={(event) => {
+        event.preventDefault();
+        const typed = trimmed(String(new FormData(event.currentTarget).get("q")));
+        void navigate({ to: ".", search: typed === "" ? {} : { q: typed } });
+      }}
+    >
+      <TextField
+        key={q}
+        name="q"
+        type="search"
+        label={label}
+        labelHidden
+        placeholder={label}
+        defaultValue={q}
+        autoCapitalize="none"
+        spellCheck={false}
+      />
+      <Button type="submit">{words.search}</Button>
+    </form>
+  );
+}
+
+/** The choices of a list, from their words by value. */
+export function Options({ names }: { names: Record<string, string> }) {
+  return Object.entries(names).map(([value, name]) => (
+    <option key={value} value={value}>
+      {name}
+    </option>
+  ));
+}

@@ -1,0 +1,42 @@
+// Who a payout pays, and where it stands.
+
+import type { Schemas } from "@/api/panel";
+import { columns, payouts as words } from "@/lib/messages/panel";
+import { State } from "@/ui/badge";
+import { MinerLink, Xel } from "./parts";
+import { Table } from "./table";
+
+const TONES = {
+  reserved: "busy",
+  signed: "busy",
+  confirmed: "good",
+  released: "off",
+  abandoned: "bad",
+} as const;
+
+/** Largest first, with whole addresses: both ends of one can be imitated. */
+export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][] }) {
+  const rows = [...transfers].sort((a, b) =>
+    Number(BigInt(b.debit_atomic) - BigInt(a.debit_atomic)),
+  );
+  return (
+    <Table
+      rows={rows}
+      keyOf={(row) => row.address}
+      columns={[
+        { name: columns.address, cell: (row) => <MinerLink address={row.address} isWhole /> },
+        { name: words.debit, isNumber: true, cell: (row) => <Xel atomic={row.debit_atomic} /> },
+        {
+          name: words.transfer,
+          isNumber: true,
+          cell: (row) => <Xel atomic={row.transfer_atomic} />,
+        },
+      ]}
+    />
+  );
+}
+
+export function PayoutState({ payout }: { payout: Schemas["PayoutSummary"] }) {
+  if (payout.awaits_approval) return <State tone="warn">{words.waits}</State>;
+  return <State tone={TONES[payout.status]}>{words.states[payout.status]}</State>;
+}

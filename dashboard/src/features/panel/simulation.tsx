@@ -1,0 +1,85 @@
+// What a payout run would do now. It reads every balance, so it is asked for and never refreshed.
+
+import { useMutation } from "@tanstack/react-query";
+import { type Read, readOnce } from "@/api/panel";
+import { formatXel } from "@/lib/amount";
+import { columns, payouts as words } from "@/lib/messages/panel";
+import { Button } from "@/ui/button";
+import { Problem } from "@/ui/form";
+import { Panel } from "@/ui/panel";
+import { When } from "@/ui/when";
+import { MinerLink, Warning, Xel } from "./parts";
+import { Payees } from "./payees";
+import { Table } from "./table";
+
+export function NextPayout() {
+  const run = useMutation({ mutationFn: () => readOnce("/payouts/simulation") });
+  return (
+    <Panel
+      title={words.next}
+      actions={
+        <Button aria-busy={run.isPending} onClick={() => run.isPending || run.mutate()}>
+          {words.simulate}
+        </Button>
+      }
+      flush
+    >
+      {run.data ? (
+        <Simulated run={run.data} />
+      ) : (
+        <div className="px-5 py-4 text-muted max-sm:px-4">
+          {run.error ? <Problem>{run.error.message}</Problem> : words.nextNote}
+        </div>
+      )}
+    </Panel>
+  );
+}
+
+function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
+  const sent = run.payees.reduce((sum, payee) => sum + BigInt(payee.transfer_atomic), 0n);
+  const leftOut = Object.values(run.left_out_counts).reduce((sum, count) => sum + count, 0);
+  return (
+    <>
+      <div className="space-y-2 px-5 py-4 max-sm:px-4">
+        <p>
+          {run.payees.length === 0
+            ? words.nobody
+            : `${words.sum(formatXel(sent), run.payees.length)}.`}{" "}
+          {run.needs_approval && words.wouldWait} {!run.is_complete && words.incomplete}{" "}
+          <span className="text-muted">
+            {words.simulated} <When at_ms={run.ledger_time_ms} />
+          </span>
+        </p>
+        {run.obstacles.map((obstacle) => (
+          <Warning key={obstacle}>{obstacle}</Warning>
+        ))}
+      </div>
+      <div className="max-h-[32rem] overflow-y-auto">
+        <Payees transfers={run.payees} />
+      </div>
+      {leftOut > 0 && (
+        <details className="border-t border-line">
+          <summary className="px-5 py-3 max-sm:px-4">{words.leftOut(leftOut)}</summary>
+          <Table
+            rows={run.left_out}
+            keyOf={(row) => row.address}
+            columns={[
+              { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
+              {
+                name: columns.reason,
+                cell: (row) => (
+                  <span title={row.detail ?? undefined}>{words.leftOutReasons[row.reason]}</span>
+                ),
+              },
+              {
+                name: columns.balance,
+                isNumber: true,
+                cell: (row) => <Xel atomic={row.balance_atomic} />,
+              },
+            ]}
+          />
+        </details>
+      )}
+    </>
+  );
+}

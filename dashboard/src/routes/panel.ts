@@ -1,0 +1,20 @@
+// The operators' panel, which has a layout and a listener of its own.
+
+import { createRoute, lazyRouteComponent } from "@tanstack/react-router";
+import { rootRoute } from "./root";
+import { checked } from "./search";
+
+/** The router reads digits as a number. */
+const textOf = (value: unknown) =>
+  typeof value === "string" || typeof value === "number" ? String(value) : undefined;
+
+const panel = createRoute({
+  getParentRoute: () => rootRoute,
+  path: "/panel",
+  validateSearch: ({ q, id }: Record<string, unknown>) => checked({ q: textOf(q), id: textOf(id) }),
+  component: lazyRouteComponent(() => import("@/features/panel/page")),
+});
+
+const section = createRoute({ getParentRoute: () => panel, path: "$section" });
+
+export const panelRoutes = panel.addChildren([section]);

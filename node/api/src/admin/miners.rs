@@ -1,0 +1,90 @@
+//! Finding miners by what people give of an address: all of it, its start, a part, or both ends as
+//! pages shorten it.
+
+use axum::extract::State;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, Miner};
+
+use super::body::Answer;
+use super::changes::Admin;
+use crate::dto::Page;
+use crate::dto::page::ROWS_MAX;
+use crate::dto::panel::{MinerFound, MinersFound};
+use crate::parameters::{Asked, Rows, takes};
+use crate::reading::At;
+use crate::typed::trimmed;
+
+/// Most miners that one page of a search looks at.
+const LOOKED_AT_MAX: usize = 10_000;
+
+takes! {
+    /// A page of a search for miners.
+    MinersPage {
+        /// An address, or a part of one.
+        search: Option<String>,
+        /// Go on after this row: what `next_after` said.
+        after: Option<String>,
+        /// Most rows of the page.
+        limit: Rows,
+    }
+}
+
+/// `GET /admin/v1/miners?search=&after=&limit=`
+pub(super) async fn search(
+    State(admin): State<Admin>,
+    asked: Asked<MinersPage>,
+) -> Answer<At<MinersFound>> {
+    let MinersPage {
+        search,
+        after,
+        limit,
+    } = asked.by;
+    let typed = trimmed(search.as_deref().unwrap_or_default());
+    let search = admin.issuer.canonical_address(typed);
+    let search = search.unwrap_or_else(|_| typed.to_lowercase());
+    let found = admin.reader.read(asked.min_index, move |view| {
+        find(view, &search, after, limit)
+    });
+    Ok(found.await?.map(|miners| MinersFound { miners }))
+}
+
+fn find(
+    view: &LedgerView<'_>,
+    search: &str,
+    after: Option<String>,
+    limit: usize,
+) -> Result<Page<MinerFound>, StateError> {
+    let parts: Vec<_> = search
+        .split('…')
+        .flat_map(|part| part.split("..."))
+        .collect();
+    // What has the network's prefix is the start of an address, so only that range is read.
+    let start = parts.first().copied().filter(|part| part.contains(':'));
+    let row = |miner: Miner| {
+        let terms = view.terms(&miner.address);
+        terms.map(|terms| MinerFound::new(miner, &terms))
+    };
+    if let Some(miner) = view.miner(search)? {
+        return Ok(Page::up_to(vec![row(miner)?], None));
+    }
+    let mut after = after.max(start.map(str::to_owned));
+    let mut items = Vec::new();
+    for _ in 0..LOOKED_AT_MAX / ROWS_MAX {
+        let mut miners = view.miners(after.as_deref(), ROWS_MAX)?;
+        miners.retain(|miner| miner.address.starts_with(start.unwrap_or_default()));
+        let is_last = miners.len() < ROWS_MAX;
+        for miner in miners {
+            if items.len() == limit {
+                return Ok(Page::up_to(items, after));
+            }
+            after = Some(miner.address.clone());
+            if parts.iter().all(|part| miner.address.contains(part)) {
+                items.push(row(miner)?);
+            }
+        }
+        if is_last {
+            return Ok(Page::up_to(items, None));
+        }
+    }
+    Ok(Page::up_to(items, after))
+}

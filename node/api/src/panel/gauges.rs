@@ -1,0 +1,56 @@
+//! Health is judged by the same metrics as the alerts of Prometheus, so that both say the same.
+
+use prometheus::Registry;
+use prometheus::proto::{MetricFamily, MetricType};
+
+use crate::dto::panel::{Certificate, Gauges};
+
+/// What certificates are for, and what their metrics begin with.
+const CERTIFICATES: [(&str, &str); 4] = [
+    ("api", "api_certificate"),
+    ("stratum", "stratum_certificate"),
+    ("peer", "peer_certificate"),
+    ("authority", "peer_authority"),
+];
+
+impl Gauges {
+    /// What a node's metrics say now. Gathering them reads the ledger, so it blocks.
+    pub fn of(registry: &Registry) -> Self {
+        let families = registry.gather();
+        // A metric that has nothing to say is 0.
+        let positive = |name: &str| value_of(&families, name).filter(|value| *value > 0.0);
+        let whole = |name: &str| positive(name).map(|value| value as u64);
+        let in_ms = |name: &str| positive(name).map(|seconds| (seconds * 1e3) as u64);
+        let certificates = CERTIFICATES.iter().filter_map(|(purpose, start)| {
+            Some(Certificate {
+                purpose: (*purpose).into(),
+                expires_at_ms: in_ms(&format!("{start}_expires_timestamp_seconds"))?,
+            })
+        });
+        Self {
+            backup_at_ms: in_ms("backup_newest_timestamp_seconds"),
+            backup_copied_at_ms: in_ms("backup_copied_timestamp_seconds"),
+            backup_failures: whole("backup_failures_total").unwrap_or(0),
+            backup_copy_failures: whole("backup_copy_failures_total").unwrap_or(0),
+            certificates: certificates.collect(),
+            is_api_certificate_faulty: positive("api_certificate_faults").is_some(),
+            wallet_atomic: whole("payout_wallet_atomic").map(Into::into),
+            template_age_ms: in_ms("template_age_seconds"),
+            stopped_at_ms: in_ms("raft_last_stop_timestamp_seconds"),
+            is_ledger_unreadable: value_of(&families, "ledger_readable") == Some(0.0),
+            notice_wait_ms: in_ms("notices_oldest_due_seconds"),
+        }
+    }
+}
+
+/// The greatest value of a gauge or counter, which is named without `raftpool_`.
+fn value_of(families: &[MetricFamily], name: &str) -> Option<f64> {
+    let is_it = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
+    let family = families.iter().find(is_it)?;
+    let is_counter = family.get_field_type() == MetricType::COUNTER;
+    let values = family.get_metric().iter().map(|metric| match is_counter {
+        true => metric.get_counter().get_value(),
+        false => metric.get_gauge().get_value(),
+    });
+    values.reduce(f64::max)
+}

@@ -1,0 +1,139 @@
+//! Which paths the panel serves, and to which role. A path that is not listed stays on the socket: the
+//! members, draining, backups, giving up a signed payout, reconciliation, and others' passwords.
+//!
+//! The ledger judges every command again. This table alone guards reading, and what a node does without
+//! a command, such as letting an IP address in again.
+
+use std::sync::{Arc, LazyLock};
+
+use axum::extract::{MatchedPath, Request};
+use axum::http::{HeaderValue, header};
+use axum::middleware::Next;
+use axum::response::Response;
+use raftpool_ledger::command::Role;
+use raftpool_ledger::operators::role_name;
+use utoipa::{PartialSchema, ToSchema};
+
+use super::document::{Describe, at_index, named};
+use crate::accounts::Caller;
+use crate::admin::Peer;
+use crate::paths::{self, Get, Post};
+use crate::problem::{self, Problem};
+use crate::reading::At;
+
+/// A path that the panel serves.
+pub(super) struct Right {
+    pub(super) path: String,
+    /// The least role that may ask.
+    pub(super) role: Role,
+    /// What is posted; none where it is read.
+    pub(super) body: Option<Describe>,
+    pub(super) answer: Describe,
+}
+
+pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
+    use Role::{Cashier, Owner, Support};
+    vec![
+        show(&paths::OPERATOR),
+        read(&paths::HEALTH),
+        show(&paths::RUNBOOK),
+        read(&paths::STATUS),
+        read(&paths::CHANGES),
+        read(&paths::SETTINGS),
+        read(&paths::ACCOUNTS),
+        read(&paths::PAYOUTS),
+        read(&paths::SIMULATION),
+        read(&paths::HOLDS),
+        read(&paths::MINERS),
+        read(&paths::MINER_TERMS),
+        read(&paths::TOKEN_RULES),
+        read(&paths::TOKENS),
+        read(&paths::BANS),
+        read(&paths::USERS),
+        read(&paths::USER),
+        read(&paths::STRAY_BLOCKS),
+        change(Support, &paths::PAUSE),
+        change(Support, &paths::HOLD),
+        change(Support, &paths::BAN),
+        change(Support, &paths::LIFT_BAN),
+        change(Support, &paths::REVOKE_TOKEN),
+        change(Support, &paths::SUSPEND_USER),
+        change(Support, &paths::UNLOCK_USER),
+        change(Support, &paths::LOG_OUT_USER),
+        change(Support, &paths::RESET_FACTORS),
+        change(Cashier, &paths::APPROVE),
+        change(Cashier, &paths::REJECT),
+        change(Cashier, &paths::RELEASE),
+        change(Cashier, &paths::RESUME),
+        change(Cashier, &paths::SET_PREFERENCES),
+        change(Cashier, &paths::MAKE_TOKEN),
+        change(Cashier, &paths::REQUIRE_TOKEN),
+        change(Cashier, &paths::ACKNOWLEDGE_BLOCK),
+        change(Owner, &paths::CHANGE_SETTINGS),
+        change(Owner, &paths::MOVE_FUNDS),
+        change(Owner, &paths::CONFIRM_BLOCK),
+        change(Owner, &paths::SET_ROLE),
+        change(Owner, &paths::DELETE_USER),
+    ]
+});
+
+/// Lets a request through to its handler when the table allows it to who is logged in.
+pub(super) async fn judge(
+    path: MatchedPath,
+    caller: Caller,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let is_change = !request.method().is_safe();
+    let is_asked =
+        |right: &&Right| right.path == path.as_str() && right.body.is_some() == is_change;
+    let Some(right) = RIGHTS.iter().find(is_asked) else {
+        let detail = "the panel does not do this: use the command line on a node";
+        return Err(Problem::new(problem::FORBIDDEN, detail));
+    };
+    if caller.record.role() < right.role {
+        let (needed, own) = (role_name(right.role), role_name(caller.record.role()));
+        let detail = format!("this takes the role {needed}; yours is {own}");
+        return Err(Problem::new(problem::FORBIDDEN, detail));
+    }
+    if is_change {
+        caller.stepped_up()?;
+    }
+    let caller = Arc::new(caller);
+    request.extensions_mut().insert(Arc::clone(&caller));
+    request.extensions_mut().insert(Peer::Panel(caller));
+    let mut response = next.run(request).await;
+    let headers = response.headers_mut();
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    Ok(response)
+}
+
+fn show<T: ToSchema>(get: &Get<T>) -> Right {
+    Right {
+        path: get.path().into(),
+        role: Role::Viewer,
+        body: None,
+        answer: named::<T>,
+    }
+}
+
+fn read<T: ToSchema>(get: &Get<At<T>>) -> Right
+where
+    At<T>: PartialSchema,
+{
+    Right {
+        path: get.path().into(),
+        role: Role::Viewer,
+        body: None,
+        answer: at_index::<T>,
+    }
+}
+
+fn change<B: ToSchema, T: ToSchema>(role: Role, post: &Post<B, T>) -> Right {
+    Right {
+        path: post.path().into(),
+        role,
+        body: Some(named::<B>),
+        answer: named::<T>,
+    }
+}

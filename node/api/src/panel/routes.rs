@@ -1,0 +1,90 @@
+//! Which path of the panel leads where, and the handlers that the socket does not have.
+
+use std::sync::Arc;
+
+use axum::extract::rejection::PathRejection;
+use axum::extract::{DefaultBodyLimit, Path, State};
+use axum::http::{HeaderMap, Method, Uri};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::{get, post};
+use axum::{Extension, Json, Router, middleware};
+use raftpool_ledger::users::has_second_factor;
+
+use super::health::findings;
+use super::rights::{self, RIGHTS};
+use super::runbooks;
+use crate::accounts::{self, Caller};
+use crate::admin::{self, Admin};
+use crate::dto::panel::{Operator, PoolHealth, Runbook};
+use crate::parameters::Asked;
+use crate::paths;
+use crate::problem::{self, Problem};
+use crate::reading::At;
+use crate::site::{self, Site};
+
+/// Where the panel's pages begin.
+const PAGES: &str = "/panel";
+
+/// What operators ask for, logging in, and the pages.
+pub(super) fn router(admin: Admin, site: Site) -> Router {
+    let site = Arc::new(site);
+    admin::resources()
+        .route(paths::OPERATOR.path(), get(operator))
+        .route(paths::HEALTH.path(), get(health))
+        .route(paths::RUNBOOK.path(), get(runbook))
+        .route(paths::BAN.path(), post(admin::ban))
+        .route_layer(middleware::from_fn(rights::judge))
+        .merge(accounts::entrance::<Admin>().split_for_parts().0)
+        .fallback(move |method, uri, headers| page(site, method, uri, headers))
+        .method_not_allowed_fallback(admin::wrong_method)
+        .layer(DefaultBodyLimit::max(admin::BODY_BYTES_MAX))
+        .with_state(admin)
+}
+
+/// `GET /admin/v1/operator`
+async fn operator(
+    State(admin): State<Admin>,
+    Extension(caller): Extension<Arc<Caller>>,
+) -> Json<Operator> {
+    let role = caller.record.role();
+    let allowed = RIGHTS
+        .iter()
+        .filter(|right| right.body.is_some() && right.role <= role);
+    Json(Operator {
+        name: caller.name.clone(),
+        role: role.into(),
+        has_second_factor: has_second_factor(&caller.record),
+        may_post: allowed.map(|right| right.path.clone()).collect(),
+        now_ms: admin.now_ms(),
+    })
+}
+
+/// `GET /admin/v1/health`
+async fn health(State(admin): State<Admin>, asked: Asked) -> Result<At<PoolHealth>, Problem> {
+    let cluster = admin.control.status().await;
+    let paused = admin
+        .reader
+        .read(asked.min_index, |view| view.payouts_paused());
+    Ok(paused.await?.map(|paused| PoolHealth {
+        findings: findings(&cluster, paused.as_deref(), admin.now_ms()),
+        cluster,
+    }))
+}
+
+/// `GET /admin/v1/runbooks/{name}`
+async fn runbook(name: Result<Path<String>, PathRejection>) -> Result<Json<Runbook>, Problem> {
+    let text = name.ok().and_then(|Path(name)| runbooks::text_of(&name));
+    let text =
+        text.ok_or_else(|| Problem::new(problem::UNKNOWN_PATH, "there is no such runbook"))?;
+    Ok(Json(Runbook {
+        markdown: text.into(),
+    }))
+}
+
+/// The public pages have no API here, so they lead to the panel's.
+async fn page(site: Arc<Site>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
+    if method.is_safe() && site::is_page(&uri) && !uri.path().starts_with(PAGES) {
+        return Redirect::to(PAGES).into_response();
+    }
+    site.answer(&method, uri, &headers, &[]).await
+}

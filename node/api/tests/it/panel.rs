@@ -1,0 +1,25 @@
+//! The admin panel: who gets in, who may do what, and what it shows.
+
+mod changes;
+mod health;
+mod listener;
+mod rights;
+mod scene;
+mod search;
+
+use std::path::Path;
+
+/// The types of the panel's pages are generated from it.
+#[test]
+fn the_committed_document_of_the_panel_is_the_one_the_program_makes() -> anyhow::Result<()> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/panel.openapi.json");
+    let present = raftpool_api::panel::openapi_json();
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        std::fs::write(&path, &present)?;
+    }
+    assert!(
+        std::fs::read_to_string(&path)? == present,
+        "dashboard/panel.openapi.json is not what the program makes: run `make openapi` and commit it"
+    );
+    Ok(())
+}

@@ -1,0 +1,169 @@
+//! Findings: from which metrics and reports, in which order, with which runbook.
+
+use prometheus::{IntGauge, Registry};
+use raftpool_api::ClusterControl;
+use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus};
+use raftpool_api::dto::node::Daemon;
+use raftpool_api::dto::panel::{Fault, Gauges, Severity, Vitals};
+use raftpool_api::panel::findings;
+use serde_json::json;
+
+use super::scene::{Scene, column};
+use crate::support::{NOW_MS, TestControl};
+
+const RULES: &str = include_str!("../../../../../ops/prometheus/raftpool.rules.yml");
+
+/// Three nodes that are well, but for what the last one says.
+async fn cluster(vitals: Vitals) -> ClusterStatus {
+    let mut status = TestControl::default().status().await;
+    let node = |id| ClusterNode {
+        id,
+        vitals: Some(Vitals::default()),
+        ..status.nodes[0].clone()
+    };
+    status.nodes = (1..=3).map(node).collect();
+    status.nodes[2].vitals = Some(vitals);
+    status
+}
+
+fn runbooks(cluster: &ClusterStatus) -> Vec<String> {
+    let found = findings(cluster, None, NOW_MS).into_iter();
+    found
+        .map(|finding| finding.runbook.unwrap_or_default())
+        .collect()
+}
+
+fn with_fault(kind: &str) -> Vitals {
+    let fault = Fault {
+        kind: kind.into(),
+        detail: "look".into(),
+    };
+    Vitals {
+        faults: vec![fault],
+        ..Vitals::default()
+    }
+}
+
+#[tokio::test]
+async fn the_worst_finding_comes_first() {
+    assert_eq!(
+        findings(&cluster(Vitals::default()).await, None, NOW_MS),
+        []
+    );
+    let daemon = |healthy, height| Daemon {
+        name: format!("at {height}"),
+        healthy,
+        height: Some(height),
+        problem: None,
+    };
+    let daemons = vec![daemon(true, 100), daemon(false, 79)];
+    let mut status = cluster(Vitals {
+        daemons,
+        ..with_fault("insolvent")
+    })
+    .await;
+    status.nodes[0].version = Some("2.0.0".into());
+    status.nodes[0].lag = Some(1_001);
+    status.nodes[1].reachable = false;
+    let wanted = [
+        "WalletBelowLiabilities",
+        "FollowerLags",
+        "NodeDown",
+        "DaemonUnhealthy",
+        "DaemonsApart",
+        "MixedVersions",
+    ];
+    assert_eq!(runbooks(&status), wanted);
+    status.leader_id = None;
+    status.nodes[0].digest = Some("ffff".into());
+    assert_eq!(runbooks(&status)[..2], ["NoLeader", "LedgerDiverged"]);
+    status.nodes[2].reachable = false;
+    assert_eq!(runbooks(&status)[0], "InsufficientMembers");
+}
+
+#[tokio::test]
+async fn an_alarm_has_the_runbook_and_severity_that_the_rules_of_prometheus_give_it() {
+    let mut tried = 0;
+    for rule in RULES.split("- alert: ") {
+        let Some((_, matcher)) = rule.split_once("raftpool_payout_alarm{kind=") else {
+            continue;
+        };
+        for kind in matcher.split('"').nth(1).expect("kinds").split('|') {
+            let found = findings(&cluster(with_fault(kind)).await, None, NOW_MS);
+            assert_eq!(found[0].runbook.as_deref(), rule.lines().next(), "{kind}");
+            assert_eq!(
+                found[0].severity == Severity::Critical,
+                rule.contains("severity: page"),
+                "{kind}"
+            );
+            tried += 1;
+        }
+    }
+    assert!(tried >= 14, "{tried}");
+}
+
+#[tokio::test]
+async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
+    let hours = |hours: i64| NOW_MS.cast_signed() / 1_000 + hours * 3_600;
+    #[rustfmt::skip]
+    let table = [
+        ("backup_newest_timestamp_seconds", hours(-6), hours(-7), "BackupOld"),
+        ("backup_failures_total", 0, 1, "BackupOld"),
+        ("api_certificate_expires_timestamp_seconds", hours(336), hours(335), "CertificateExpiring"),
+        ("stratum_certificate_expires_timestamp_seconds", 0, hours(-1), "CertificateExpiring"),
+        ("api_certificate_faults", 0, 1, "CertificateFaulty"),
+        ("template_age_seconds", 60, 61, "TemplateStale"),
+        ("raft_last_stop_timestamp_seconds", hours(-1), hours(0), "NodeStoppedBefore"),
+        ("ledger_readable", 1, 0, "LedgerUnreadable"),
+        ("notices_oldest_due_seconds", 900, 901, "NoticesStuck"),
+    ];
+    for (name, well, ill, runbook) in table {
+        let name = format!("raftpool_{name}");
+        assert!(RULES.contains(&name), "no rule knows {name}");
+        let (registry, gauge) = (Registry::new(), IntGauge::new(&name, "help")?);
+        registry.register(Box::new(gauge.clone()))?;
+        for (value, wanted) in [(well, &[][..]), (ill, &[runbook][..])] {
+            gauge.set(value);
+            let vitals = Vitals {
+                gauges: Gauges::of(&registry),
+                ..Vitals::default()
+            };
+            assert_eq!(runbooks(&cluster(vitals).await), wanted, "{name} {value}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn copies_that_failed_are_a_finding_until_one_arrives() {
+    let mut vitals = Vitals::default();
+    vitals.gauges.backup_at_ms = Some(NOW_MS);
+    vitals.gauges.backup_copy_failures = 1;
+    assert_eq!(
+        runbooks(&cluster(vitals.clone()).await),
+        ["BackupNotCopied"]
+    );
+    vitals.gauges.backup_copied_at_ms = Some(NOW_MS);
+    assert!(runbooks(&cluster(vitals).await).is_empty());
+}
+
+#[tokio::test]
+async fn health_shows_a_pause_with_its_runbook_and_the_errors_of_an_older_node()
+-> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    scene
+        .post("support", "/payouts/pause", json!({}), "ok")
+        .await?;
+    let found = scene.read("/health").await?["findings"].take();
+    assert_eq!(
+        column(&found, "summary"),
+        ["payouts are paused: a try", "disk of 10.0.0.1 is slow"]
+    );
+    assert_eq!(found[0]["runbook"], "PayoutsPaused");
+    let text = include_str!("../../../../../ops/runbooks/PayoutsPaused.md");
+    assert_eq!(
+        scene.read("/runbooks/PayoutsPaused").await?["markdown"],
+        text
+    );
+    Ok(())
+}

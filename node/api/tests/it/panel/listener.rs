@@ -1,0 +1,253 @@
+//! Who gets as far as the log-in, and who past it.
+
+use std::sync::Arc;
+
+use anyhow::Context;
+use axum::body::Body;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use raftpool_api::ApiTls;
+use raftpool_api::panel::{PanelConfig, PanelError};
+use raftpool_ledger::command::CredentialKind;
+use raftpool_ledger::testing::log_in;
+use reqwest::Method;
+use serde_json::{Value, json};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::PrivateKeyDer;
+use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use super::scene::{OWNER_ID, Scene, code, config};
+use crate::browser::PASSWORD;
+use crate::socket::by_otto;
+
+const NAME: &str = "panel.pool.example";
+const SECURE_COOKIE: &str = "__Host-raftpool-panel=viewer";
+
+#[tokio::test]
+async fn an_owner_that_the_socket_made_logs_in_and_a_miner_does_not() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    for (name, role) in [("First", "owner"), ("miner", "none")] {
+        let body = by_otto(json!({"name": name, "password": PASSWORD, "role": role}));
+        scene.socket.post("/admin/v1/users/create", &body).await?;
+    }
+    let enter = |name, password| {
+        let request = scene.bare(Method::POST, "/api/v1/account/session");
+        request.json(&json!({"name": name, "password": password}))
+    };
+    assert_eq!(code(enter("miner", PASSWORD)).await?, "forbidden");
+    let entered = enter("first", PASSWORD).send().await?.error_for_status()?;
+    let session = entered.headers()["set-cookie"]
+        .to_str()?
+        .split(['=', ';'])
+        .nth(1)
+        .context("a cookie")?;
+    scene
+        .post(session, "/payouts/pause", json!({}), "ok")
+        .await?;
+
+    let other = "walnut ferry candle ninety";
+    let body = by_otto(json!({"name": "first", "password": other}));
+    scene.socket.post("/admin/v1/users/password", &body).await?;
+    scene
+        .post(session, "/payouts/resume", json!({}), "login_required")
+        .await?;
+    assert_eq!(code(enter("first", other)).await?, "ok");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_public_session_is_none_of_the_panel_and_the_public_listener_has_no_panel()
+-> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    scene
+        .pool
+        .propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
+    for (name, value) in [
+        ("cookie", "raftpool=public"),
+        ("cookie", "raftpool-panel=public"),
+        ("authorization", "Bearer owner"),
+    ] {
+        let request = scene
+            .bare(Method::GET, "/admin/v1/status")
+            .header(name, value);
+        assert_eq!(code(request).await?, "login_required", "{value}");
+    }
+    for (path, cookie, status) in [
+        ("/api/v1/account", "raftpool=public", 200),
+        ("/api/v1/account", "raftpool=owner", 401),
+        ("/admin/v1/status", "raftpool-panel=owner", 404),
+    ] {
+        let response = scene.pool.get_with(path, &[("cookie", cookie)]).await?;
+        assert_eq!(response.status(), status, "{path} with {cookie}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_post_of_another_site_changes_nothing_in_the_panel() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    let pause = || {
+        scene
+            .by("owner", Method::POST, "/payouts/pause")
+            .json(&json!({"reason": "a try"}))
+    };
+    let public_pages = scene.pool.url("");
+    for (name, value) in [
+        ("sec-fetch-site", "cross-site"),
+        ("sec-fetch-site", "same-site"),
+        ("origin", "https://other.example"),
+        ("origin", public_pages.as_str()),
+        ("origin", "null"),
+        ("accept", "*/*"),
+    ] {
+        let response = pause().header(name, value).send().await?;
+        assert!(
+            !response
+                .headers()
+                .contains_key("access-control-allow-origin")
+        );
+        assert_eq!(
+            response.json::<Value>().await?["code"],
+            "cross_site",
+            "{value}"
+        );
+    }
+    assert_eq!(
+        scene.read("/status").await?["payouts_paused_reason"],
+        Value::Null
+    );
+    let own = format!("http://{}", scene.panel.local_addr());
+    assert_eq!(code(pause().header("origin", own)).await?, "ok");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_panel_answers_under_its_own_names_alone() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    for (host, wanted) in [
+        ("LocalHost:1", "ok"),
+        ("[::1]:8002", "ok"),
+        ("other.example", "forbidden"),
+        ("localhost.other.example", "forbidden"),
+        ("other.example@localhost", "forbidden"),
+        ("other.localhost", "forbidden"),
+    ] {
+        for request in [
+            scene.bare(Method::GET, "/panel"),
+            scene.by("owner", Method::GET, "/status"),
+        ] {
+            assert_eq!(code(request.header("host", host)).await?, wanted, "{host}");
+        }
+    }
+    let page = scene.bare(Method::GET, "/").send().await?;
+    assert_eq!(page.url().path(), "/panel");
+    assert_eq!(page.headers()["x-frame-options"], "DENY");
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_allowed_networks_reach_the_panel_also_through_a_proxy() -> anyhow::Result<()> {
+    let (office, proxy) = ("192.0.2.0/24".parse()?, "127.0.0.0/8".parse()?);
+    let direct = Scene::with(|config| config.allowed_from = vec![office], None).await?;
+    assert!(direct.bare(Method::GET, "/panel").send().await.is_err());
+    let behind = |config: &mut PanelConfig| {
+        config.allowed_from = vec![office];
+        config.proxied_from = vec![proxy];
+    };
+    let scene = Scene::with(behind, None).await?;
+    for (visitor, scheme, wanted) in [
+        ("192.0.2.7", "https", "ok"),
+        ("192.0.2.7", "http", "tls_required"),
+        ("198.51.100.1", "https", "forbidden"),
+        ("192.0.2.7, 198.51.100.1", "https", "forbidden"),
+    ] {
+        let request = scene
+            .bare(Method::GET, "/admin/v1/status")
+            .header("cookie", SECURE_COOKIE);
+        let request = request
+            .header("x-forwarded-for", visitor)
+            .header("x-forwarded-proto", scheme);
+        assert_eq!(code(request).await?, wanted, "{visitor} by {scheme}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn under_a_name_the_panel_takes_sessions_over_tls_alone() -> anyhow::Result<()> {
+    let (tls, connector) = certified()?;
+    let named =
+        |config: &mut PanelConfig| config.hosts = vec![" https://Panel.Pool.example:8002/".into()];
+    let scene = Scene::with(named, Some(tls)).await?;
+    let plain = scene
+        .by("viewer", Method::GET, "/status")
+        .header("host", NAME);
+    assert_eq!(code(plain).await?, "tls_required");
+    let stream = tokio::net::TcpStream::connect(scene.panel.local_addr()).await?;
+    let stream = TokioIo::new(connector.connect(NAME.try_into()?, stream).await?);
+    let (mut sender, connection) =
+        hyper::client::conn::http2::handshake(TokioExecutor::new(), stream).await?;
+    tokio::spawn(connection);
+    for (host, status) in [(NAME, 200), ("localhost", 403)] {
+        let request = hyper::Request::get(format!("https://{host}/admin/v1/status"));
+        let request = request
+            .header("cookie", SECURE_COOKIE)
+            .body(Body::empty())?;
+        assert_eq!(
+            sender.send_request(request).await?.status(),
+            status,
+            "{host}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn beyond_loopback_the_panel_starts_only_with_tls_and_names() -> anyhow::Result<()> {
+    config("[::1]:8002")?.check(false)?;
+    let mut open = config("0.0.0.0:8002")?;
+    assert!(matches!(open.check(false), Err(PanelError::NoTls(_))));
+    assert!(matches!(open.check(true), Err(PanelError::NoHosts(_))));
+    for wrong in ["*", "", "a.example, b.example"] {
+        open.hosts = vec![wrong.into()];
+        assert!(
+            matches!(open.check(true), Err(PanelError::BadHost(_))),
+            "{wrong}"
+        );
+    }
+    open.hosts = vec![NAME.into(), "2001:db8::1".into()];
+    Ok(open.check(true)?)
+}
+
+#[tokio::test]
+async fn a_panel_that_is_cut_off_shows_nothing() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    scene.pool.cluster.fail_linearize("no majority");
+    assert_eq!(
+        code(scene.by("owner", Method::GET, "/users")).await?,
+        "not_confirmed"
+    );
+    Ok(())
+}
+
+/// A certificate for [`NAME`], and a client of HTTP/2 that trusts it.
+fn certified() -> anyhow::Result<(ApiTls, TlsConnector)> {
+    let pair = rcgen::KeyPair::generate()?;
+    let certificate = rcgen::CertificateParams::new(vec![NAME.to_owned()])?.self_signed(&pair)?;
+    let key = PrivateKeyDer::try_from(pair.serialize_der()).map_err(anyhow::Error::msg)?;
+    let provider = Arc::new(ring::default_provider());
+    let certified = CertifiedKey::from_der(vec![certificate.der().clone()], key, &provider)?;
+    let tls = ApiTls {
+        certificate: Arc::new(SingleCertAndKey::from(certified)),
+        redirects_pages: tokio::sync::watch::channel(true).1,
+        hsts_seconds: 0,
+    };
+    let mut roots = RootCertStore::empty();
+    roots.add(certificate.der().clone())?;
+    let mut client = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    client.alpn_protocols = vec!["h2".into()];
+    Ok((tls, Arc::new(client).into()))
+}

@@ -1,0 +1,244 @@
+//! Each role against each path.
+
+use std::collections::BTreeSet;
+
+use raftpool_api::LocalBans;
+use raftpool_api::dto::ban::NodeBan;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::manage_user::Action;
+use raftpool_ledger::command::{CredentialKind, ReportBlock, Role};
+use raftpool_ledger::testing::{log_in, make_token, manage_user};
+use raftpool_ledger::tokens::{token_hash, token_id};
+use raftpool_ledger::users::STEP_UP_MS;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::scene::{CASHIER_ID, OWNER_ID, ROLES, Scene, code};
+use crate::socket::by_otto;
+use crate::support::{ALICE, BOB, NOW_MS};
+
+const IP: &str = "192.0.2.7";
+
+/// Every change with the least role that may make it, in an order in which all can be made.
+#[rustfmt::skip]
+fn changes(settings: &Value) -> Vec<(&'static str, &'static str, Value)> {
+    let token = hex::encode(token_id(&token_hash("a token")));
+    let (ann, block) = (json!({"name": "ann"}), "04".repeat(32));
+    vec![
+        ("cashier", "/payouts/approve", json!({"payout_id": 3})),
+        ("cashier", "/payouts/release", json!({"payout_id": 3})),
+        ("cashier", "/payouts/reject", json!({"payout_id": 4})),
+        ("support", "/payouts/pause", json!({})),
+        ("cashier", "/payouts/resume", json!({})),
+        ("support", "/holds", json!({"address": BOB, "is_held": true})),
+        ("support", "/holds", json!({"address": BOB, "is_held": false})),
+        ("support", "/bans", json!({"address": BOB, "worker": "rig", "duration_ms": 60_000})),
+        ("support", "/bans/lift", json!({"miner": BOB, "worker": "rig"})),
+        ("support", "/tokens/revoke", json!({"address": BOB, "id": token})),
+        ("cashier", "/tokens/make", json!({"address": BOB})),
+        ("cashier", "/tokens/require", json!({"address": BOB, "is_required": true})),
+        ("cashier", "/miners/preferences", json!({"address": BOB, "payout_threshold_atomic": "70000"})),
+        ("cashier", "/blocks/acknowledge", json!({"hash": "ee".repeat(32)})),
+        ("support", "/users/unlock", ann.clone()),
+        ("support", "/users/log-out", ann.clone()),
+        ("support", "/users/reset-factors", ann.clone()),
+        ("support", "/users/suspend", json!({"name": "ann", "is_suspended": true})),
+        ("support", "/users/suspend", json!({"name": "ann", "is_suspended": false})),
+        ("owner", "/users/role", json!({"name": "ann", "role": "viewer"})),
+        ("owner", "/users/delete", ann),
+        ("owner", "/settings", json!({"settings": settings})),
+        ("owner", "/funds/move", json!({"from": "deposits", "to": "reserve", "amount_atomic": "5"})),
+        ("owner", "/blocks/confirm", json!({"hash": block, "amount_atomic": "6000000000"})),
+    ]
+}
+
+#[tokio::test]
+async fn each_role_makes_its_changes_and_no_others() -> anyhow::Result<()> {
+    for (rank, role) in ROLES.into_iter().enumerate() {
+        let scene = Scene::begin().await?;
+        scene.want_approvals(false)?;
+        scene.pool.propose(make_token(BOB, "a token"))?;
+        scene.pool.propose(Body::ReportBlock(ReportBlock {
+            hash: vec![0xee; 32],
+            height: 7,
+            topoheight: 8,
+            amount_atomic: 900,
+        }))?;
+        let mut allowed = BTreeSet::new();
+        for (least, path, body) in changes(&scene.read("/settings").await?["settings"]) {
+            if let Some(id) = body["payout_id"].as_u64()
+                && scene.read("/status").await?["open_payout"].is_null()
+            {
+                scene.pool.reserve(id, &[(ALICE, 100_000)])?;
+            }
+            let before = scene.pool.cluster.proposal_count();
+            let is_allowed = ROLES[..=rank].contains(&least);
+            let wanted = if is_allowed { "ok" } else { "forbidden" };
+            scene
+                .post("nobody", path, body.clone(), "login_required")
+                .await?;
+            scene.post(role, path, body, wanted).await?;
+            let proposed = scene.pool.cluster.proposals().split_off(before);
+            let authors: Vec<_> = proposed.iter().map(|command| &command.author).collect();
+            assert_eq!(
+                authors,
+                Vec::from_iter(is_allowed.then_some(role)),
+                "{path}"
+            );
+            allowed.extend(is_allowed.then(|| format!("/admin/v1{path}")));
+        }
+        let told = scene.by(role, Method::GET, "/operator").send().await?;
+        let told = told.json::<Value>().await?["may_post"].take();
+        assert_eq!(serde_json::from_value::<BTreeSet<String>>(told)?, allowed);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn every_role_reads_everything_and_nobody_else_anything() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    scene.socket.payouts.simulate_as(Vec::new());
+    let document: Value = serde_json::from_str(&raftpool_api::panel::openapi_json())?;
+    let paths = document["paths"].as_object().expect("paths").iter();
+    let paths: Vec<_> = paths.filter(|(_, item)| item["get"].is_object()).collect();
+    assert_eq!(paths.len(), 18);
+    for (path, _) in paths {
+        let path = path.replace("/admin/v1", "").replace("{address}", ALICE);
+        let path = path
+            .replace("by-name/{name}", "by-name/ann")
+            .replace("{name}", "NodeDown");
+        for role in ROLES {
+            let response = scene.by(role, Method::GET, &path).send().await?;
+            assert_eq!(response.status(), 200, "{role} at {path}");
+            assert_eq!(response.headers()["cache-control"], "no-store");
+        }
+        for stranger in ["", "ann"] {
+            assert_eq!(
+                code(scene.by(stranger, Method::GET, &path)).await?,
+                "login_required",
+                "{path}"
+            );
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_could_lose_the_cluster_stays_on_the_socket() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    for path in [
+        "/cluster/remove",
+        "/cluster/finalize",
+        "/node/drain",
+        "/node/undrain",
+        "/backups",
+        "/payouts/abandon",
+        "/payouts/reconciliation",
+        "/users/create",
+        "/users/password",
+    ] {
+        scene.post("owner", path, json!({}), "forbidden").await?;
+    }
+    for path in [
+        "/ledger/export",
+        "/ledger/verify",
+        "/payouts/reconciliation",
+        "/node",
+        "/cluster",
+    ] {
+        assert_eq!(
+            code(scene.by("owner", Method::GET, path)).await?,
+            "forbidden",
+            "{path}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_a_node_does_without_a_command_takes_the_role_and_a_fresh_proof() -> anyhow::Result<()>
+{
+    let scene = Scene::begin().await?;
+    let ban = NodeBan::of_ip(IP.parse()?, "bad shares".into(), 2 * NOW_MS);
+    scene.socket.bans.0.lock().expect("no panic").push(ban);
+    let lift = |session, wanted| scene.post(session, "/bans/lift", json!({"ip": IP}), wanted);
+    lift("viewer", "forbidden").await?;
+    scene.pool.clock.advance(STEP_UP_MS + 1);
+    lift("owner", "step_up_required").await?;
+    assert_eq!(scene.read("/bans").await?["of_this_node"][0]["ip"], IP);
+    scene
+        .pool
+        .propose(log_in(OWNER_ID, CredentialKind::PanelSession, "fresh"))?;
+    lift("fresh", "ok").await?;
+    assert_eq!(scene.socket.bans.list(), []);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_session_or_role_that_ends_between_click_and_log_approves_nothing() -> anyhow::Result<()>
+{
+    for (action, wanted) in [
+        (Action::EndCredentials(true), "login_required"),
+        (Action::Suspend(true), "login_required"),
+        (Action::SetRole(Role::Support.into()), "forbidden"),
+    ] {
+        let scene = Scene::begin().await?;
+        scene.want_approvals(false)?;
+        scene.pool.reserve(3, &[(ALICE, 100_000)])?;
+        scene.overtake_with(manage_user(CASHIER_ID, action));
+        scene
+            .post(
+                "cashier",
+                "/payouts/approve",
+                json!({"payout_id": 3}),
+                wanted,
+            )
+            .await?;
+        assert_eq!(
+            scene.read("/status").await?["open_payout"]["awaits_approval"],
+            true
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_last_owner_stays_and_only_another_owner_changes_an_operator() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    let demote = json!({"name": "owner", "role": null});
+    for (path, body) in [
+        ("/users/role", demote.clone()),
+        (
+            "/users/suspend",
+            json!({"name": "owner", "is_suspended": true}),
+        ),
+        ("/users/delete", json!({"name": "owner"})),
+    ] {
+        scene.post("owner", path, body.clone(), "refused").await?;
+        scene
+            .post("cashier", path, body.clone(), "forbidden")
+            .await?;
+        let (path, body) = (format!("/admin/v1{path}"), by_otto(body));
+        assert_eq!(
+            scene.socket.ask(Method::POST, &path, Some(&body)).await?.0,
+            409,
+            "{path}"
+        );
+    }
+    scene
+        .post(
+            "support",
+            "/users/reset-factors",
+            json!({"name": "cashier"}),
+            "forbidden",
+        )
+        .await?;
+    let promote = json!({"name": " Cashier", "role": "Owner "});
+    scene.post("owner", "/users/role", promote, "ok").await?;
+    scene
+        .pool
+        .propose(log_in(CASHIER_ID, CredentialKind::PanelSession, "second"))?;
+    scene.post("second", "/users/role", demote, "ok").await?;
+    assert_ne!(code(scene.by("owner", Method::GET, "/status")).await?, "ok");
+    Ok(())
+}
