@@ -76,6 +76,8 @@ bench: release ## print the measured figures, optimised build
 	cargo bench --locked --workspace --bench commit
 	cargo bench --locked --workspace --bench connections
 	cargo bench --locked --workspace --bench api
+	cargo bench --locked --workspace --bench users
+	cargo bench --locked --workspace --bench accounts
 	cargo bench --locked --workspace --bench attack
 	cargo bench --locked --workspace --bench vardiff
 	cargo bench --locked --workspace --bench pool
