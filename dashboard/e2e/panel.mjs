@@ -26,7 +26,7 @@ const row = (within, hasText) => within.getByRole("row").filter({ hasText });
 
 /** Logs in, and gives the password again whenever a slow machine has let the proof grow old. */
 async function enter(page, world, node, { name, password } = world.pool.operator()) {
-  await page.goto(world.pool.panel(node));
+  await page.goto(`${world.pool.panel(node)}/panel`);
   await sendPassword(page, name, password);
   await loggedIn(page);
   await page.addLocatorHandler(field(dialog(page), "Password"), async (asked) => {
@@ -187,17 +187,13 @@ async function approve(page, world) {
   await button(page, "Simulate").click();
   await page.getByText("Simulated").waitFor();
   await look(page, "panel-payouts");
-  const health = await page.context().newPage();
-  await health.goto(world.pool.panel(first));
-  await button(
-    health.getByRole("listitem").filter({ hasText: "approv" }).first(),
-    "Runbook",
-  ).click();
-  await dialog(health).getByText("Its payees wait.").waitFor();
-  await look(health, "panel-runbook");
-  await health.keyboard.press("Escape");
-  await look(health, "panel-health");
-  await health.close();
+  await open(page, "Health");
+  await button(page.getByRole("listitem").filter({ hasText: "approv" }).first(), "Runbook").click();
+  await dialog(page).getByText("Its payees wait.").waitFor();
+  await look(page, "panel-runbook");
+  await page.keyboard.press("Escape");
+  await look(page, "panel-health");
+  await open(page, "Payouts");
 
   await button(page, "Approve").click();
   await world.pool.kill(leader);

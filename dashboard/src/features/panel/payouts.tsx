@@ -48,13 +48,7 @@ function Pause({ status }: { status: Status }) {
       {reason === null ? (
         <ChangeButton path="/payouts/pause" {...words.pause} isPublic body={() => ({})} />
       ) : (
-        <ChangeButton
-          path="/payouts/resume"
-          {...words.resume}
-          kind="primary"
-          isPublic
-          body={() => ({})}
-        />
+        <ChangeButton path="/payouts/resume" {...words.resume} kind="primary" body={() => ({})} />
       )}
     </div>
   );

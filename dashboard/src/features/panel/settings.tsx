@@ -128,7 +128,6 @@ function Review({
           path="/settings"
           {...words.review}
           kind="primary"
-          isPublic
           body={() => ({ settings: after, replaces: before })}
           onDone={onEnd}
         >

@@ -17,7 +17,7 @@ export const frame = {
   cancel: "Cancel",
   reason: "Reason",
   reasonKept: "Kept in the audit log with your name.",
-  reasonPublic: "Kept with your name. Miners can read the reason.",
+  reasonPublic: "Miners can read it.",
   nothingYet: "Nothing found so far.",
 };
 
