@@ -163,25 +163,13 @@ impl Model {
             Body::PublishNetworkSample(sample) => self.publish(sample),
             Body::OrphanBlock(block) => self.orphan(block),
             Body::ReopenBlock(block) => self.reopen(block),
-            Body::ReservePayout(payout) => {
-                if payout.term != term {
-                    return None;
-                }
-                self.reserve(payout)
-            }
-            Body::SignPayout(payout) => {
-                if payout.term != term {
-                    return None;
-                }
-                self.sign(payout)
-            }
+            Body::ReservePayout(payout) if payout.term != term => None,
+            Body::ReservePayout(payout) => self.reserve(payout),
+            Body::SignPayout(payout) if payout.term != term => None,
+            Body::SignPayout(payout) => self.sign(payout),
             Body::ConfirmPayout(payout) => self.confirm(payout),
-            Body::ReleasePayout(payout) => {
-                if payout.term != term {
-                    return None;
-                }
-                self.release(payout)
-            }
+            Body::ReleasePayout(payout) if payout.term != term => None,
+            Body::ReleasePayout(payout) => self.release(payout),
             Body::PausePayouts(pause) => self.pause(pause),
             Body::ReconcilePayouts(found) => self.reconcile(found),
             body @ (Body::ApprovePayout(_) | Body::RejectPayout(_) | Body::AbandonPayout(_)) => {
