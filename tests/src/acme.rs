@@ -139,18 +139,17 @@ async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     }
 }
 
-/// A name server alone, for which every name is on this machine.
-fn name_server_arguments(dns: SocketAddr) -> Result<Vec<String>> {
-    let management = free_address()?.to_string();
+/// Has the authority's own name server say of every name that it is on this machine, and nothing else.
+fn name_server_arguments(address: SocketAddr) -> Result<Vec<String>> {
     let options = [
-        ("-dns01", dns.to_string()),
-        ("-management", management),
+        ("-dns01", address.to_string()),
+        ("-management", free_address()?.to_string()),
         ("-defaultIPv4", "127.0.0.1".to_owned()),
         ("-defaultIPv6", String::new()),
         ("-http01", String::new()),
         ("-https01", String::new()),
         ("-tlsalpn01", String::new()),
     ];
-    let options = options.map(|(name, value)| [name.to_owned(), value]);
-    Ok(options.concat())
+    let pairs = options.map(|(name, value)| [name.to_owned(), value]);
+    Ok(pairs.concat())
 }

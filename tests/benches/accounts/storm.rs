@@ -79,7 +79,7 @@ async fn storm(api: SocketAddr, tries: &AtomicU64) -> Result<Infallible> {
     };
     let clients = (0..SOURCES).map(client).collect::<Result<Vec<_>, _>>()?;
     let url = format!("http://{api}/api/v1/account/session");
-    let mut ticks = tokio::time::interval(Duration::from_secs(1) / SOURCES.into());
+    let mut ticks = tokio::time::interval(Duration::from_secs(1) / u32::from(SOURCES));
     let mut open = FuturesUnordered::new();
     loop {
         tokio::select! {

@@ -41,9 +41,11 @@ impl KeyFit {
             });
         };
         let mut good: BTreeSet<u32> = keys.ids().into_iter().collect();
+        let mut opens_one = false;
         for user in view.users("", None, TRIALS)? {
             let sealed = &user.sealed_password;
             let opened = keys.open(Purpose::PASSWORD, &user.id.to_be_bytes(), sealed);
+            opens_one |= opened.is_ok();
             if let (Err(_), Some(id)) = (opened, key_id_of(sealed)) {
                 good.remove(&id);
             }
@@ -57,7 +59,7 @@ impl KeyFit {
             )
         });
         Ok(Self {
-            may_send: trouble.is_none() || lacking.len() < used.len(),
+            may_send: trouble.is_none() || opens_one || lacking.len() < used.len(),
             trouble,
         })
     }
