@@ -1,0 +1,207 @@
+// The pages of an account.
+
+export const frame = {
+  title: "Account",
+  tabList: "Parts of the account",
+  tabs: {
+    addresses: "Addresses",
+    groups: "Groups",
+    notices: "Notices",
+    security: "Security",
+    access: "Tokens and links",
+    data: "Your data",
+  },
+  logOut: "Log out",
+  closed: {
+    title: "No accounts here",
+    off: "This pool has no accounts. Mining and payouts need none.",
+    not_finalized: "Accounts begin when the pool’s operator has finished an upgrade.",
+    tls_required: "Passwords travel only over an encrypted connection. Open this page by https://.",
+  },
+  shared: {
+    title: "Shared view",
+    intro: "You are looking through a read-only link. Nothing can be changed here.",
+    over: "This link does not work",
+    overText: "It is incomplete, has expired or was revoked. Ask its owner for a new one.",
+  },
+} as const;
+
+export const entry = {
+  logIn: "Log in",
+  logInIntro: "One place for all your addresses and machines. Mining needs no account.",
+  toLogIn: "Go to the log-in",
+  endings: {
+    lost: "Your session is over. Log in to go on.",
+    left: "You are logged out.",
+    deleted: "Your account is deleted.",
+  },
+  register: "Create an account",
+  registerIntro:
+    "It takes no e-mail address and no wallet. Your miners go on logging in with your address.",
+  registerClosed: "This pool takes no new accounts at the moment.",
+  awaitsApproval: "The account is made. You can log in once the pool’s operator has approved it.",
+  keepPassword:
+    "Keep the password safe: until you own an address or confirm an e-mail address, only the pool’s operator can replace it.",
+  create: "Create the account",
+  nameHint: "3 to 32 letters, digits, dots, dashes or underscores.",
+  passwordHint: (least: number) => `At least ${least} characters; a few unrelated words do well.`,
+  firstAddress: "Address to follow (optional)",
+  newPassword: "New password",
+  forgot: "Forgot your password?",
+  forgotIntro:
+    "Prove in another way that the account is yours. If it has a second factor, you need that as well.",
+  way: "Way to prove it",
+  byWallet: "By wallet",
+  byMail: "By e-mail",
+  ownedAddress: "An address that the account owns",
+  ownedHint: "One that was proved by a signature; following it is not enough.",
+  signing: "Sign with the wallet of this address",
+  goOn: "Go on",
+  beginAgain: "Begin again",
+  sendMail: "Send me a link",
+  mailSent:
+    "If this account has a confirmed e-mail address, a link is on its way there. It works once.",
+  reset: "Choose a new password",
+  resetEnds: "This ends every session of the account and revokes its API tokens.",
+  resetSubmit: "Set the password",
+  resetDone: "The password is set.",
+  noToken: "This link is incomplete. Copy all of it from the mail, or ask for a new one.",
+  newLink: "Ask for a new link",
+} as const;
+
+export const followed = {
+  title: "Addresses",
+  note: "Following shows what is public anyway. Changing how an address is paid takes proof that it is yours.",
+  empty: "No address yet",
+  emptyText: "Follow the address that your miners are paid to. An exchange’s address will do.",
+  columns: {
+    address: "Address",
+    standing: "Status",
+    hashrate: "Hashrate",
+    workers: "Active workers",
+    balance: "Balance",
+    lastShare: "Last share",
+    act: "Actions",
+  },
+  paid: "Paid",
+  offline: (count: string) => `${count} offline`,
+  owned: "Owned",
+  followed: "Followed",
+  add: "Follow an address",
+  addHint: "Any address that has had a share accepted by this pool.",
+  field: "XELIS address",
+  follow: "Follow",
+  settings: "Settings",
+  prove: "Prove ownership",
+  proveText:
+    "Signing moves no coins. Afterwards this account changes the address’s settings without signing again, and the wallet can replace a forgotten password.",
+  proveSubmit: "Check the signature",
+  remove: "Remove",
+  removeTitle: "Remove this address?",
+  removeText: (address: string) =>
+    `${address} leaves this account, and its workers leave your groups. Its mining, balance and payouts go on.`,
+} as const;
+
+export const security = {
+  password: {
+    title: "Password",
+    text: "Changing it ends all other sessions, on every device.",
+    submit: "Change the password",
+    done: "Changed.",
+  },
+  totp: {
+    title: "Authenticator app",
+    text: "A code from your phone beside the password (TOTP), so that a stolen password opens nothing.",
+    on: "On",
+    off: "Off",
+    begin: "Set up an app",
+    scan: "Scan this with the app, or type the key below into it.",
+    qr: "QR code of the key for your authenticator app",
+    copy: "Copy the key",
+    code: "Code that the app shows",
+    submit: "Turn on",
+    remove: "Turn off",
+    removeTitle: "Turn the authenticator app off?",
+    removeText:
+      "Its codes stop working. Unless you have a passkey, the password alone opens the account.",
+  },
+  passkeys: {
+    title: "Passkeys",
+    text: "Log in by fingerprint, face or security key. With a passkey, the password alone is not enough any more.",
+    impossible: "Adding one takes a browser that has passkeys, and a page opened by its host name.",
+    label: "Name of the device",
+    add: "Add a passkey",
+    added: "Added",
+    unnamed: "Passkey",
+    remove: "Remove",
+    removeTitle: "Remove this passkey?",
+    removeText: (name: string) => `“${name}” will not open this account any more.`,
+  },
+  codes: {
+    title: "Recovery codes",
+    text: "Each stands in once for a lost phone or passkey.",
+    none: "You get them with your first second factor.",
+    left: (count: number) => `${count} ${count === 1 ? "code" : "codes"} left`,
+    replace: "Make new codes",
+    replaceTitle: "Make new recovery codes?",
+    replaceText: "The ones you have now stop working.",
+    made: "Your recovery codes",
+    once: "They are shown this once. Keep them apart from your phone: a new password does not get you around the second factor.",
+    copy: "Copy the codes",
+    save: "Download",
+    done: "I have saved them",
+  },
+  sessions: {
+    title: "Sessions",
+    text: "Where this account is logged in. If one is not yours, change the password.",
+    current: "This browser",
+    panel: "Admin panel",
+    began: "Began",
+    ends: "ends",
+    end: "End",
+    endOthers: "End all other sessions",
+  },
+} as const;
+
+export const access = {
+  tokens: {
+    title: "API tokens",
+    text: "For your own programs. A token reads your addresses, groups and notices, and changes them if you let it. It is no password for miners.",
+    label: "What the token is for",
+    make: "Make a token",
+    made: "Your new token",
+    copy: "Copy the token",
+  },
+  links: {
+    title: "Read-only links",
+    text: "Whoever has such a link sees its name and your addresses, groups and workers without logging in, and can change nothing.",
+    label: "Whom the link is for",
+    make: "Make a link",
+    made: "Your new link",
+    copy: "Copy the link",
+  },
+  mayChange: "May change things",
+  readOnly: "Read-only",
+  made: "Made",
+  expires: "expires",
+  expired: "expired",
+  never: "does not expire",
+  example: "Try it",
+  copyExample: "Copy the command",
+  revoke: "Revoke",
+  revokeTitle: (name: string) => `Revoke “${name}”?`,
+  revokeText: "It stops working at once. That cannot be undone.",
+} as const;
+
+export const ownData = {
+  exportTitle: "Export",
+  exportText:
+    "What the pool keeps about this account, as a JSON file. Secrets and the addresses of your contacts are left out.",
+  export: "Download my data",
+  deleteTitle: "Delete the account",
+  deleteText:
+    "Its groups, contacts, API tokens and links go with it. Your addresses go on mining and being paid. Backups of the pool keep the account until they expire.",
+  typeName: (name: string) => `Type “${name}” to confirm`,
+  wrongName: "That is not the name of this account.",
+  delete: "Delete for good",
+} as const;
