@@ -1,6 +1,6 @@
 //! Names of what others know by a number.
 
-use crate::command::{RejectReason, Scheme};
+use crate::command::{RejectReason, Role, Scheme};
 
 /// Name of a scheme as it appears in the API, in settings and in passwords.
 pub fn scheme_name(scheme: Scheme) -> &'static str {
@@ -25,5 +25,16 @@ pub fn reject_reason_name(reason: RejectReason) -> &'static str {
         RejectReason::Malformed => "malformed",
         RejectReason::Overloaded => "overloaded",
         RejectReason::NoQuorum => "no_quorum",
+    }
+}
+
+/// Name of a role in the API and on the command line.
+pub fn role_name(role: Role) -> &'static str {
+    match role {
+        Role::None => "none",
+        Role::Viewer => "viewer",
+        Role::Support => "support",
+        Role::Cashier => "cashier",
+        Role::Owner => "owner",
     }
 }

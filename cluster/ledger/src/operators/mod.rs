@@ -5,6 +5,7 @@
 
 mod manage;
 
+pub use crate::names::role_name;
 pub use manage::{OPERATORS_MAX, action_name};
 pub(crate) use manage::{create, manage};
 
@@ -66,17 +67,6 @@ pub fn role_needed(body: &Body) -> Option<Role> {
             Action::SetPassword(_) => None,
         },
         _ => None,
-    }
-}
-
-/// Name of a role in the API and on the command line.
-pub fn role_name(role: Role) -> &'static str {
-    match role {
-        Role::None => "none",
-        Role::Viewer => "viewer",
-        Role::Support => "support",
-        Role::Cashier => "cashier",
-        Role::Owner => "owner",
     }
 }
 

@@ -1,7 +1,7 @@
 //! Why something is refused to a user or an operator.
 
 use crate::command::Role;
-use crate::operators::role_name;
+use crate::names::role_name;
 
 /// A rule of users, their groups, roles or notices that a command breaks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
