@@ -21,6 +21,8 @@ use sha2::{Digest, Sha256};
 const SEED: u64 = 20_260_601;
 /// Cases that are made up for each path, beside those that walk along the bounds of its parameters.
 const CASES: u64 = 12;
+/// How it is run, and what is excused.
+const SETTINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/schemathesis.toml");
 /// The name of the cookie over plain HTTP.
 const PLAIN_COOKIE: &str = "raftpool";
 
@@ -54,7 +56,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
     let settings = pool.directory().join("schemathesis.toml");
     std::fs::write(
         &settings,
-        SETTINGS.replace("SESSION", &session) + &account.settings,
+        std::fs::read_to_string(SETTINGS)?.replace("SESSION", &session) + &account.settings,
     )?;
 
     let seed = number("RAFTPOOL_TEST_SEED", SEED)?;
@@ -124,75 +126,15 @@ impl Account {
     }
 }
 
-/// How it is run.
-///
-/// Streams of events do not end, and have tests of their own, as has the end of a session: it would
-/// lock the rest of the run out. An index that has not come is answered with 503 after a second, so
-/// nothing is asked of the future. And four paths may refuse with 400 what their schemas let pass: a
-/// text nobody was given to sign, labels of more than a line, parameters of the journal that exclude
-/// each other, and 1.0 for 1. So may the changes of an account, whose passwords, codes, zones and
-/// receivers no schema describes.
-const SETTINGS: &str = r#"
-workers = 1
-request-timeout = 10
-continue-on-failure = true
-headers = { Sec-Fetch-Site = "same-origin" }
-
-[parameters]
-"query.min_index" = 1
-
-[auth.openapi.session]
-bearer = "SESSION"
-
-[[operations]]
-include-path = "/api/v1/events"
-enabled = false
-
-[[operations]]
-include-name = "DELETE /api/v1/miners/{address}/session"
-enabled = false
-
-[[operations]]
-include-name = "DELETE /api/v1/miners/{address}/sessions"
-enabled = false
-
-[[operations]]
-include-name = "POST /api/v1/miners/{address}/session"
-[operations.checks.positive_data_acceptance]
-expected-statuses = [201, 400, 401, 404]
-
-[[operations]]
-include-name = "POST /api/v1/miners/{address}/tokens"
-[operations.checks.positive_data_acceptance]
-expected-statuses = [201, 400, 401, 404, 409]
-
-[[operations]]
-include-name = "PUT /api/v1/miners/{address}/workers/{worker}/label"
-[operations.checks.positive_data_acceptance]
-expected-statuses = [200, 400, 401, 404, 409]
-
-[[operations]]
-include-name = "GET /api/v1/journal"
-[operations.checks.positive_data_acceptance]
-expected-statuses = ["2xx", 400]
-
-[[operations]]
-include-name-regex = "^DELETE /api/v1/account(/session|/tokens/.*|/sessions/.*)?$"
-enabled = false
-
-[[operations]]
-include-name-regex = "^(POST|PUT|PATCH) /api/v1/account"
-[operations.checks.positive_data_acceptance]
-expected-statuses = ["2xx", 400, 401, 403, 404, 409, 429]
-"#;
-
 /// Adds to each parameter of a document what there really is, so that requests find something.
 fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
     let paths = document["paths"].as_object_mut().into_iter().flatten();
     let operations = paths.flat_map(|(_, item)| item.as_object_mut().into_iter().flatten());
     for (_, operation) in operations {
-        let parameters = operation["parameters"].as_array_mut().into_iter().flatten();
-        for parameter in parameters {
+        let parameters = operation
+            .get_mut("parameters")
+            .and_then(Value::as_array_mut);
+        for parameter in parameters.into_iter().flatten() {
             let values = of(parameter["name"].as_str().unwrap_or_default());
             if !values.is_empty() {
                 let named = values.into_iter().enumerate();
