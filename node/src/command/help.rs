@@ -224,8 +224,12 @@ mod tests {
     fn arguments(line: &str) -> Vec<String> {
         let line = line.split(" #").next().unwrap_or_default();
         let line = line.split(" || ").next().unwrap_or_default();
-        let plain = line
-            .replace(['\'', '"'], "")
+        // What stands between quotation marks is one word.
+        let parts = line.split('"').zip([" ", "_"].into_iter().cycle());
+        let plain = parts
+            .map(|(part, blank)| part.replace(' ', blank))
+            .collect::<String>()
+            .replace('\'', "")
             .replace("$NODE", "4")
             .replace("$node", "4");
         let plain = plain.replace("$NETWORK", "mainnet");
