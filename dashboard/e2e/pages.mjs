@@ -5,7 +5,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { measures, openPage, settled, shots } from "./browser.mjs";
-import { violations } from "./look.mjs";
+import { look as lookInEveryView, violations } from "./look.mjs";
+import { json } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** What Google's guidance calls good is a tenth; ours is to be next to nothing. */
@@ -31,12 +32,30 @@ export const PAGES = {
 const ASKS_FOR_MISSING = new Set(["unknown_miner"]);
 
 export function pageTests(world) {
+  test("a chart is drawn once there are two points", () => drawChart(world));
   for (const [name, path] of Object.entries(PAGES)) {
     for (const view of ["desktop", "phone"]) {
       for (const theme of ["light", "dark"]) {
         test(`${name} on a ${view}, ${theme}`, () => look(world, { name, path, view, theme }));
       }
     }
+  }
+}
+
+/** A young pool has one span of work, so the test puts a copy of it an hour earlier. */
+async function drawChart(world) {
+  const { page, complaints, close } = await openPage(world.browser);
+  try {
+    const series = await json(`${world.pool.api(1)}/api/v1/pool/series?step=ten_minutes`);
+    const [first] = series.items;
+    series.items.unshift({ ...first, start_ms: first.start_ms - 6 * series.step_ms });
+    await page.route("**/api/v1/pool/series?*", (route) => route.fulfill({ json: series }));
+    await page.goto(world.pool.api(1));
+    await page.locator("main canvas").waitFor();
+    await lookInEveryView(page, "chart");
+    assert.deepEqual(complaints, []);
+  } finally {
+    await close();
   }
 }
 

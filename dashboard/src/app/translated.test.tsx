@@ -74,3 +74,10 @@ test.each(Object.entries(WAYS))("a page lives on when its texts were replaced %s
   unmount();
   expect(shown(document.body)).toBe("");
 });
+
+test("what is inserted before undefined comes last, as the DOM has it", () => {
+  const parent = document.createElement("div");
+  parent.append("first ");
+  Reflect.apply(parent.insertBefore, parent, [new Text("last"), undefined]);
+  expect(parent.textContent).toBe("first last");
+});

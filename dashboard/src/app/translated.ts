@@ -32,7 +32,8 @@ export function surviveTranslation(root: Node): () => void {
     node: T,
     before: Node | null,
   ) {
-    if (before === null || before.parentNode === this) {
+    // The DOM takes undefined for null, and the plotting library relies on that.
+    if (!before || before.parentNode === this) {
       return insertBefore.call(this, node, before) as T;
     }
     look();
