@@ -153,8 +153,9 @@ impl Node {
         let api = api.context("start the API")?;
         reporter.set_api_address(api.local_addr());
         let seen = reporter.seen.clone();
+        let naming = start_naming(&config, &control, &registry).await?;
         Ok(Self {
-            naming: start_naming(&config, &control, &registry).await?,
+            naming,
             background: Background::start(&raft, &registry, control.clone(), accounts, seen)?,
             config,
             interference,
@@ -168,7 +169,7 @@ impl Node {
             health,
             panel,
             backup_clock,
-            certificate_keeper: https.keeper,
+            certificate_keeper: https.keeper.inspect(Keeper::begin),
             fatal: Mutex::new(fatal),
         })
     }

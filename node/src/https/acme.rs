@@ -28,6 +28,7 @@ use raftpool_proto::node::{
 };
 use raftpool_raft::RaftNode;
 use rand::Rng;
+use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::MissedTickBehavior;
 
@@ -46,10 +47,13 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Looks after the certificate until it is dropped.
-pub(crate) struct Keeper(JoinHandle<()>);
+pub(crate) struct Keeper {
+    task: JoinHandle<()>,
+    listening: Arc<Notify>,
+}
 
 impl Keeper {
-    /// Begins.
+    /// One that waits for [`Keeper::begin`].
     ///
     /// # Errors
     /// When there is nobody to trust.
@@ -67,13 +71,21 @@ impl Keeper {
             raft,
             transport,
         };
-        Ok(Self(tokio::spawn(keeping.run())))
+        let listening = Arc::new(Notify::new());
+        let task = tokio::spawn(keeping.run(listening.clone()));
+        Ok(Self { task, listening })
+    }
+
+    /// Lets it order, once API and name server listen: an authority asks at once, and an order that
+    /// fails costs minutes.
+    pub(crate) fn begin(&self) {
+        self.listening.notify_one();
     }
 }
 
 impl Drop for Keeper {
     fn drop(&mut self) {
-        self.0.abort();
+        self.task.abort();
     }
 }
 
@@ -87,7 +99,8 @@ struct Keeping {
 }
 
 impl Keeping {
-    async fn run(self) {
+    async fn run(self, listening: Arc<Notify>) {
+        listening.notified().await;
         let mut interval = tokio::time::interval(ROUND_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut plan = Plan::default();
