@@ -169,7 +169,8 @@ async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_a
     let nodes: Vec<&NodeProcess> = members.iter().map(|member| &member.process).collect();
     prometheus.watch(&nodes)?;
     prometheus.fires(&["LedgerDiverged", "NodeStopped"]).await?;
-    ensure!(!prometheus.firing().await?.contains("InsufficientMembers"));
+    // It fires until the two others have been scraped for the first time.
+    prometheus.is_over(&["InsufficientMembers"]).await?;
     let alive = wrong.process.probe("/livez").await?;
     let ready = wrong.process.probe("/readyz").await?;
     ensure!((alive, ready) == (200, 503), "{alive} and {ready}");

@@ -56,7 +56,10 @@ async fn honest_miners_bear(
     // A new miner is let in as soon as the verifiers are through, and those who are there have not
     // been harmed.
     let deadline = tokio::time::Instant::now() + DEADLINE;
+    // Without a pause it would use up its own connects, and the time that the verifiers need.
+    let mut tries = tokio::time::interval(Duration::from_millis(500));
     loop {
+        tries.tick().await;
         assert!(tokio::time::Instant::now() < deadline, "never let in");
         if let Some(miner) = Honest::try_connect(pool.address(), HONEST).await {
             honest.push(miner);
