@@ -41,6 +41,8 @@ describe("dashboard", { concurrency: false }, () => {
     world.pool = await startPool({
       ...world.mailbox.env,
       RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
+      // All visitors of the tests have one address, and open a page a second.
+      RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
     });
     apis = [1, 2, 3].map(world.pool.api);
     world.browser = await launch();
