@@ -12,6 +12,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         // Rare and large: every command would be as large as this one.
         .boxed(".raftpool.command.v1.ChangeByOwner.token")
         .boxed(".raftpool.command.v1.ByOperator.seen_settings")
+        // Most pools have none, and every batch of shares reads both records.
+        .boxed(".raftpool.command.v1.Settings.incentives")
+        .boxed(".raftpool.ledger.v1.Miner.open_fees")
         // One answer at a time is in memory.
         .enum_attribute(
             ".raftpool.node.v1.NodeResponse.response",

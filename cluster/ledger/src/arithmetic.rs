@@ -4,6 +4,9 @@ use ruint::aliases::U256;
 
 use crate::stop::ApplyError;
 
+/// 100 % in basis points.
+pub(crate) const WHOLE_BPS: u32 = 10_000;
+
 /// `a + b`, which the bounds on commands keep inside the type.
 pub(crate) fn add(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError> {
     a.checked_add(b).ok_or(ApplyError::Overflow { what })
@@ -35,7 +38,7 @@ pub(crate) fn share_of(amount: u64, part: u128, whole: u128) -> u64 {
 
 /// `floor(amount * bps / 10000)`.
 pub(crate) fn basis_points(amount: u64, bps: u32) -> u64 {
-    share_of(amount, u128::from(bps), 10_000)
+    share_of(amount, bps.into(), WHOLE_BPS.into())
 }
 
 #[cfg(test)]

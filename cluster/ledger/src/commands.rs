@@ -8,8 +8,8 @@ use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, UserRejection, bans, beginning, blocks, key, network, notices, operators,
-    owners, payouts, settings, shares, strays, sweep, terms, tokens, users, version,
+    Outcome, Rejection, UserRejection, bans, beginning, blocks, incentives, key, network, notices,
+    operators, owners, payouts, settings, shares, strays, sweep, terms, tokens, users, version,
 };
 
 /// Writes what every row of the table says into the functions that ask for it.
@@ -90,8 +90,8 @@ commands! { (books, settings, command)
     RecordBlock "record_block" 1 => blocks::record(books, settings, command);
     // An older program would not keep who confirmed a block, and why.
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
-        blocks::settle(books, command);
-    DistributeBlock "distribute_block" 1 => blocks::distribute(books, command);
+        blocks::settle(books, settings, command);
+    DistributeBlock "distribute_block" 1 => blocks::distribute(books, settings, command);
     OrphanBlock(reason) "orphan_block" 1 => blocks::orphan(books, command);
     ReopenBlock(reason) "reopen_block" 1 => blocks::reopen(books, command);
     ReportBlock "report_block" 1 => strays::report(books, command);
@@ -109,14 +109,17 @@ commands! { (books, settings, command)
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(books, command);
     ReconcilePayouts(reason) "reconcile_payouts" 2 => payouts::reconcile(books, settings, command);
-    MoveFunds(reason) "move_funds" 1 => funds::move_funds(books, settings, command);
+    MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command) =>
+        funds::move_funds(books, settings, command);
+    CreditMiners "credit_miners" 3 => incentives::run::step(since_3(books)?, settings, command);
 
     HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
         terms::prefer(books, settings, command);
     OpenOwnerSession "open_owner_session" 1 => owners::open(books, command);
     CloseOwnerSession "close_owner_session" 1 => owners::close(books, command);
-    ChangeByOwner "change_by_owner" 1 => owners::change(books, settings, command);
+    ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty() =>
+        owners::change(books, settings, command);
     MakeToken(reason) "make_token" 1 => tokens::make(books, command);
     RevokeToken(reason) "revoke_token" 1 => tokens::revoke(books, command);
     RequireToken(reason) "require_token" 1 => tokens::require(books, command);

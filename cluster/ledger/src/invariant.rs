@@ -88,6 +88,16 @@ pub const INVARIANTS: &[Invariant] = &[
         statement: "the finalized version of the commands is one that this program knows, and only rises",
         fatal: true,
     },
+    Invariant {
+        id: "L13",
+        statement: "the account of incentives holds exactly what is set aside for miners and referrers",
+        fatal: false,
+    },
+    Invariant {
+        id: "L14",
+        statement: "each credit and bonus follows from its record, and the journal has it once",
+        fatal: false,
+    },
 ];
 
 pub(crate) fn broken(id: &'static str, detail: String) -> ApplyError {

@@ -31,6 +31,7 @@ pub mod reserve;
 pub mod strays;
 
 mod accounts;
+pub mod incentives;
 mod journal;
 mod miners;
 mod payouts;
@@ -43,7 +44,7 @@ pub mod owners;
 pub mod tokens;
 pub mod version;
 
-// Accounts of people, on which no money depends.
+// Accounts of people, on which no share and no payout depends.
 pub mod groups;
 pub mod notices;
 pub mod operators;

@@ -9,7 +9,7 @@ use crate::draft::Draft;
 use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::names::scheme_name;
 use crate::stop::Stop;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, incentives, key};
 
 pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
 
@@ -36,6 +36,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
             &settings.pool_address,
         )?;
     }
+    incentives::bonus::announce(books, settings)?;
     books.put(key::settings(), settings);
     audit(
         books,
@@ -99,12 +100,13 @@ pub fn check_settings(settings: &Settings) -> Result<(), Rejection> {
     if Registration::try_from(settings.registration).is_err() {
         return Err(invalid("registration", "must be open, closed or approved"));
     }
+    incentives::rules::check(settings)?;
     check_payout_rules(settings)
 }
 
 /// Whether something is set that programs before version 3 of the commands would lose.
 pub(crate) fn needs_version_3(settings: &Settings) -> bool {
-    settings.registration != 0 || settings.payout_two_approvals
+    settings.registration != 0 || settings.payout_two_approvals || settings.incentives.is_some()
 }
 
 fn check_payout_rules(settings: &Settings) -> Result<(), Rejection> {

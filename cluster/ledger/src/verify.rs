@@ -6,8 +6,8 @@ use crate::invariant::unbalanced;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
-    StateError, StateRead, bans, blocks, groups, journal, key, miners, network, notices, payouts,
-    series, strays, terms, tokens, users, version, window,
+    StateError, StateRead, bans, blocks, groups, incentives, journal, key, miners, network,
+    notices, payouts, series, strays, terms, tokens, users, version, window,
 };
 
 /// Checks every invariant over the whole state; an empty list means that all hold.
@@ -33,6 +33,7 @@ pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;
     journal::verify::check(&mut scan, &accounts)?;
+    incentives::verify::check(&mut scan, &accounts)?;
     network::verify::check(&mut scan)?;
     strays::verify::check(&mut scan)?;
     users::verify::check(&mut scan)?;

@@ -1,5 +1,5 @@
-//! Moving money between accounts by an operator's decision: filling the reserve, taking surplus out
-//! of it, taking or giving away the pool's fees.
+//! Moving money between accounts by an operator's decision: filling the reserve or the pot, taking
+//! surplus out of them, taking or giving away the pool's fees.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -13,7 +13,7 @@ use crate::draft::Draft;
 use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::journal::Subject;
 use crate::stop::Stop;
-use crate::{Outcome, Rejection};
+use crate::{Outcome, Rejection, incentives};
 
 /// Moves money. What comes from a deposit is in the wallet already, which is compared with what
 /// the pool owes before every payout.
@@ -25,6 +25,9 @@ pub(crate) fn move_funds(
     let (from, to) = (command.from(), command.to());
     let amount_atomic = command.amount_atomic;
     check_way(from, to)?;
+    if from == Account::Bonus {
+        incentives::bonus::check_free(books, settings)?;
+    }
     if amount_atomic == 0 {
         return Err(invalid("amount_atomic", "must be above 0").into());
     }
@@ -52,6 +55,11 @@ pub(crate) fn move_funds(
     Ok(Outcome::Done)
 }
 
+/// Whether the pot of the bonus gives or gets the money.
+pub(crate) fn is_of_pot(command: &MoveFunds) -> bool {
+    [command.from(), command.to()].contains(&Account::Bonus)
+}
+
 fn check_way(from: Account, to: Account) -> Result<(), Rejection> {
     use Account as A;
     let is_fee = |account| {
@@ -61,10 +69,13 @@ fn check_way(from: Account, to: Account) -> Result<(), Rejection> {
         )
     };
     let is_allowed = match (from, to) {
-        (A::Deposits | A::Rounding, A::Reserve) => true,
+        (A::Deposits | A::Rounding, A::Reserve | A::Bonus) => true,
+        (A::Bonus, to) => matches!(to, A::FeesPplns | A::Reserve),
         (A::Reserve, to) => matches!(to, A::FeesPps | A::FeesFpps),
         (A::Rounding | A::Donations, A::Mature) => true,
-        (from, to) if is_fee(from) => matches!(to, A::Reserve | A::Mature | A::Donations),
+        (from, to) if is_fee(from) => {
+            matches!(to, A::Reserve | A::Mature | A::Donations | A::Bonus)
+        }
         _ => false,
     };
     match is_allowed {
@@ -73,7 +84,8 @@ fn check_way(from: Account, to: Account) -> Result<(), Rejection> {
             "from",
             "money moves from deposits to the reserve, from the reserve to the fees of PPS and \
              FPPS, from fees to the reserve, donations or a miner, from rounding to the reserve \
-             or a miner, and from donations to a miner",
+             or a miner, and from donations to a miner; to the bonus from deposits, fees and \
+             rounding, and from it to the fees of PPLNS or the reserve",
         )),
     }
 }

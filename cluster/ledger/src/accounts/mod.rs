@@ -68,6 +68,10 @@ pub struct Accounts {
     pub fee_budget_atomic: u128,
     /// Fees paid to the network for payouts, borne by the pool.
     pub network_fees_pool_atomic: u128,
+    /// What is set aside of fees until the daily run.
+    pub incentives_atomic: u128,
+    /// The pot of the bonus.
+    pub bonus_atomic: u128,
 }
 
 impl Accounts {
@@ -96,11 +100,13 @@ impl Accounts {
             donations_atomic: amount(Account::Donations),
             fee_budget_atomic: amount(Account::FeeBudget),
             network_fees_pool_atomic: amount(Account::NetworkFeesPool),
+            incentives_atomic: amount(Account::Incentives),
+            bonus_atomic: amount(Account::Bonus),
         }
     }
 
     /// Every account with its amount; those from outside are below zero, and the sum is zero.
-    pub fn by_account(&self) -> [(Account, i128); 19] {
+    pub fn by_account(&self) -> [(Account, i128); 21] {
         let held = |amount: u128| i128::try_from(amount).unwrap_or(i128::MAX);
         [
             (Account::Income, -held(self.income_atomic)),
@@ -125,6 +131,8 @@ impl Accounts {
                 Account::NetworkFeesPool,
                 held(self.network_fees_pool_atomic),
             ),
+            (Account::Incentives, held(self.incentives_atomic)),
+            (Account::Bonus, held(self.bonus_atomic)),
         ]
     }
 
@@ -136,9 +144,13 @@ impl Accounts {
             + self.fees_fpps_atomic
     }
 
-    /// What the pool owes to miners: balances, what is in flight, and what is not handed out yet.
+    /// What the pool owes to miners: balances, what is in flight, what is not handed out yet, and
+    /// what is set aside for their rebates.
     pub fn owed_atomic(&self) -> u128 {
-        self.balances_atomic + self.in_flight_atomic + self.undistributed_atomic
+        self.balances_atomic
+            + self.in_flight_atomic
+            + self.undistributed_atomic
+            + self.incentives_atomic
     }
 }
 
@@ -187,5 +199,7 @@ pub fn account_name(account: Account) -> &'static str {
         Account::Donations => "donations",
         Account::FeeBudget => "fee_budget",
         Account::NetworkFeesPool => "network_fees_pool",
+        Account::Incentives => "incentives",
+        Account::Bonus => "bonus",
     }
 }

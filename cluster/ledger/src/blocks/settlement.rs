@@ -9,13 +9,15 @@ use row::audit::Change;
 use row::block::End;
 
 use crate::accounts::funds::room_atomic;
-use crate::arithmetic::{add, add_wide, basis_points, share_of};
+use crate::arithmetic::{add, add_wide, basis_points, share_of, take};
 use crate::audits::audit;
 use crate::blocks::is_done;
 use crate::blocks::weights::{self, BLOCKS_KEPT};
 use crate::check::{check_hash, check_reason, hex, invalid};
-use crate::command::{Account, DistributeBlock, Scheme, SettleBlock};
+use crate::command::{Account, DistributeBlock, Scheme, Settings, SettleBlock};
 use crate::draft::Draft;
+use crate::incentives::fees::{self, Fee};
+use crate::incentives::rules::set_aside_bps;
 use crate::invariant::broken;
 use crate::journal::Subject;
 use crate::record::{damaged, wide, wide_bytes};
@@ -27,7 +29,11 @@ pub const STEPS_PER_COMMAND: usize = 1;
 
 /// Books what the chain paid for a block, and hands it out as far as one command may. Whether an
 /// operator or the leader says so makes no difference to the money.
-pub(crate) fn settle(books: &mut Draft<'_>, command: &SettleBlock) -> Result<Outcome, Stop> {
+pub(crate) fn settle(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    command: &SettleBlock,
+) -> Result<Outcome, Stop> {
     let mut block = open_block(books, &command.hash)?;
     let amount_atomic = command.amount_atomic;
     check_amount(books, amount_atomic)?;
@@ -52,6 +58,7 @@ pub(crate) fn settle(books: &mut Draft<'_>, command: &SettleBlock) -> Result<Out
         settled_at_ms: books.time_ms,
         ..row::Settled::default()
     };
+    let set_aside_bps = set_aside_bps(settings);
     match block.scheme() {
         Scheme::Pps | Scheme::Fpps => {
             settled.reserve_atomic = amount_atomic;
@@ -59,18 +66,25 @@ pub(crate) fn settle(books: &mut Draft<'_>, command: &SettleBlock) -> Result<Out
             reserve::note_income(books, &block, amount_atomic)?;
         }
         Scheme::Solo => {
-            take_fee(books, &block, &mut settled)?;
+            let fee = take_fee(books, &block, &mut settled)?;
             let shared = amount_atomic.saturating_sub(settled.fee_atomic);
             let mut finder = books.open_miner(&block.miner)?;
             books.transfer_of(&mut finder, Account::Income, Account::Mature, shared)?;
+            let set_aside_atomic = fees::note(books, &mut finder, &fee, set_aside_bps)?;
+            books.transfer(fee.account, Account::Incentives, set_aside_atomic)?;
             books.close_miner(finder)?;
             settled.distributed_atomic = shared;
         }
         Scheme::Unspecified | Scheme::Pplns => {
-            take_fee(books, &block, &mut settled)?;
+            let fee = take_fee(books, &block, &mut settled)?;
+            if set_aside_bps > 0 {
+                // Out of the operator's reach until every miner's part of it is known.
+                books.transfer(fee.account, Account::Incentives, fee.kept_atomic)?;
+                settled.unassigned_fee_atomic = fee.kept_atomic;
+            }
             let shared = amount_atomic.saturating_sub(settled.fee_atomic);
             books.transfer(Account::Income, Account::Undistributed, shared)?;
-            distribute_some(books, &block, &mut settled)?;
+            distribute_some(books, &block, &mut settled, set_aside_bps)?;
         }
     }
     let is_distributed = settled.next_miner == 0;
@@ -88,6 +102,7 @@ pub(crate) fn settle(books: &mut Draft<'_>, command: &SettleBlock) -> Result<Out
 /// Hands out the next part of a settled block; all of it was handed out when it is done already.
 pub(crate) fn distribute(
     books: &mut Draft<'_>,
+    settings: &Settings,
     command: &DistributeBlock,
 ) -> Result<Outcome, Stop> {
     let mut block = find_block(books, &command.hash)?;
@@ -99,7 +114,12 @@ pub(crate) fn distribute(
     }
     let subject = Subject::Block(block.number);
     books.begin_entry(EntryKind::BlockDistributed, subject, "");
-    distribute_some(books, &block, &mut settled)?;
+    // Incentives that came after the block have nothing of its fee.
+    let set_aside_bps = match settled.unassigned_fee_atomic {
+        0 => 0,
+        _ => set_aside_bps(settings),
+    };
+    distribute_some(books, &block, &mut settled, set_aside_bps)?;
     let is_distributed = settled.next_miner == 0;
     block.end = Some(End::Settled(settled));
     books.put(key::block(block.number), &block);
@@ -116,7 +136,7 @@ fn take_fee(
     books: &mut Draft<'_>,
     block: &row::Block,
     settled: &mut row::Settled,
-) -> Result<(), Stop> {
+) -> Result<Fee, Stop> {
     settled.fee_atomic = basis_points(settled.amount_atomic, block.fee_bps);
     settled.donation_atomic = basis_points(settled.fee_atomic, block.donation_bps);
     let kept = settled.fee_atomic.saturating_sub(settled.donation_atomic);
@@ -125,7 +145,12 @@ fn take_fee(
         _ => Account::FeesPplns,
     };
     books.transfer(Account::Income, account, kept)?;
-    books.transfer(Account::Income, Account::Donations, settled.donation_atomic)
+    books.transfer(Account::Income, Account::Donations, settled.donation_atomic)?;
+    Ok(Fee {
+        amount_atomic: settled.fee_atomic,
+        kept_atomic: kept,
+        account,
+    })
 }
 
 /// Hands out to as many miners as one command may. All divisions round down; what no part holds
@@ -134,9 +159,11 @@ fn distribute_some(
     books: &mut Draft<'_>,
     block: &row::Block,
     settled: &mut row::Settled,
+    set_aside_bps: u32,
 ) -> Result<(), Stop> {
     let total = weights::total(block)?;
     let shared = settled.amount_atomic.saturating_sub(settled.fee_atomic);
+    let kept = settled.fee_atomic.saturating_sub(settled.donation_atomic);
     let (number, first) = (block.number, settled.next_miner);
     let mut records = weights::read(books.state(), number, first, STEPS_PER_COMMAND + 1)?;
     let next = records.split_off(records.len().min(STEPS_PER_COMMAND));
@@ -144,11 +171,22 @@ fn distribute_some(
     for (miner, weight) in records.into_iter().flatten() {
         weighed = add_wide(weighed, weight, "weights of a block")?;
         let part = share_of(shared, weight, total);
-        if part == 0 {
+        let fee = (set_aside_bps > 0).then(|| Fee {
+            amount_atomic: share_of(settled.fee_atomic, weight, total),
+            kept_atomic: share_of(kept, weight, total),
+            account: Account::FeesPplns,
+        });
+        let fee = fee.filter(|fee| fee.amount_atomic > 0);
+        if part == 0 && fee.is_none() {
             continue;
         }
         let mut open = books.open_miner_of_number(miner)?;
         books.transfer_of(&mut open, Account::Undistributed, Account::Mature, part)?;
+        if let Some(fee) = fee {
+            let set_aside_atomic = fees::note(books, &mut open, &fee, set_aside_bps)?;
+            let unassigned = &mut settled.unassigned_fee_atomic;
+            *unassigned = take(*unassigned, set_aside_atomic, "fee of a block")?;
+        }
         books.close_miner(open)?;
         settled.distributed_atomic = add(settled.distributed_atomic, part, "parts of a block")?;
     }
@@ -165,6 +203,8 @@ fn distribute_some(
             left.ok_or_else(|| broken("L4", format!("block {number} gives too much away")))?;
         settled.rounding_atomic = left;
         books.transfer(Account::Undistributed, Account::Rounding, left)?;
+        let unassigned = std::mem::take(&mut settled.unassigned_fee_atomic);
+        books.transfer(Account::Incentives, Account::FeesPplns, unassigned)?;
     }
     Ok(())
 }

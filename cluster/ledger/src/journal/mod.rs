@@ -40,6 +40,7 @@ pub(crate) struct Journal {
 pub(crate) enum Subject {
     Block(u64),
     Payout(u64),
+    Day(u64),
     Pool,
 }
 
@@ -71,6 +72,7 @@ impl Draft<'_> {
         match subject {
             Subject::Block(number) => entry.block_number = number,
             Subject::Payout(id) => entry.payout_id = id,
+            Subject::Day(day) => entry.day = day,
             Subject::Pool => {}
         }
     }
@@ -150,6 +152,12 @@ impl Draft<'_> {
         Ok(())
     }
 
+    /// Notes in the line of a miner which fee it has paid.
+    pub(crate) fn note_fee(&mut self, number: u64, fee_atomic: u64) {
+        let line = self.journal.line(number);
+        line.fee_atomic = line.fee_atomic.saturating_add(fee_atomic);
+    }
+
     /// What an account of the pool holds.
     pub(crate) fn account(&mut self, account: Account) -> Result<u64, Stop> {
         self.load_accounts()?;
@@ -199,6 +207,7 @@ impl Draft<'_> {
             known.shares = add(known.shares, line.shares, "paid shares")?;
             let score = add_wide(wide(&known.score)?, wide(&line.score)?, "paid score")?;
             known.score = wide_bytes(score);
+            known.fee_atomic = known.fee_atomic.saturating_add(line.fee_atomic);
             self.put(key, &known);
             self.put_mark(key::statement(number, index, kind));
         }

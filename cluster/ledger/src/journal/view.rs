@@ -40,6 +40,8 @@ pub struct JournalEntry {
     pub block_number: Option<u64>,
     /// The payout it is about.
     pub payout_id: Option<u64>,
+    /// The day that it credits, or the last one of the period of its bonus.
+    pub day: Option<u64>,
     /// Changes by account, in atomic units; their sum is zero.
     pub amounts: BTreeMap<Account, i64>,
 }
@@ -57,6 +59,8 @@ pub struct JournalLine {
     pub shares: u64,
     /// Their score, in 2^-64 of the expected work of a block.
     pub score: u128,
+    /// The fee that the miner paid here; 0 unless something was set aside for incentives then.
+    pub fee_atomic: u64,
 }
 
 /// Which entries of the journal are asked for.
@@ -231,6 +235,7 @@ fn read_entry(entry: row::JournalEntry) -> Result<JournalEntry> {
         reason: entry.reason,
         block_number: (entry.block_number > 0).then_some(entry.block_number),
         payout_id: (entry.payout_id > 0).then_some(entry.payout_id),
+        day: (entry.day > 0).then_some(entry.day),
         amounts: read_amounts(entry.amounts)?,
     })
 }
@@ -242,6 +247,7 @@ fn read_line(miner_number: u64, miner: String, line: row::JournalLine) -> Result
         amounts: read_amounts(line.amounts)?,
         shares: line.shares,
         score: wide(&line.score)?,
+        fee_atomic: line.fee_atomic,
     })
 }
 
@@ -269,5 +275,8 @@ pub fn entry_kind_name(kind: EntryKind) -> &'static str {
         EntryKind::PayoutAbandoned => "payout_abandoned",
         EntryKind::PayoutReconciled => "payout_reconciled",
         EntryKind::FundsMoved => "funds_moved",
+        EntryKind::RebatesPaid => "rebates_paid",
+        EntryKind::CommissionsPaid => "commissions_paid",
+        EntryKind::BonusPaid => "bonus_paid",
     }
 }

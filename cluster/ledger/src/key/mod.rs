@@ -4,12 +4,14 @@
 //! range reads in a meaningful order. Text that is followed by something carries its length, so
 //! that no name can reach into the keys of another one.
 
+mod incentives;
 mod parts;
 mod ranges;
 mod table;
 mod typed;
 mod users;
 
+pub(crate) use incentives::*;
 pub(crate) use parts::*;
 pub(crate) use ranges::*;
 pub use table::*;

@@ -42,8 +42,8 @@ pub(crate) fn ban_of_end(end: &Key<Mark>) -> Key<row::Ban> {
     BAN.prefix(worker.unwrap_or_default())
 }
 
-/// The number in a span's key.
-pub(crate) fn number_of_span(key: &[u8]) -> Option<u64> {
+/// The number that a key ends with.
+pub(crate) fn number_at_end(key: &[u8]) -> Option<u64> {
     number_at(key, key.len().checked_sub(8)?)
 }
 

@@ -130,4 +130,15 @@ records! {
     /// What happened to an address whose followers are still to be told.
     EVENT [0x7a] event(id: u64) -> Fact;
     REPORT [0x7b] report(user: u64, subject: &[u8]) -> row::Report;
+
+    CREDIT_HEAD [0x80] credit_head() -> row::CreditHead, given;
+    CREDIT [0x81] credit(miner: u64, day: u64) -> row::Credit, given;
+    REFERRER [0x82] referrer(user: u64) -> row::Referrer;
+    REFERRAL_CODE [0x83] referral_code(code: &str) -> row::Reference;
+    REFERRAL [0x84] referral(miner: u64) -> row::Referral, given;
+    /// What the running day's run has gathered for a referrer, until it pays it.
+    COMMISSION_DUE [0x85] commission_due(user: u64) -> row::Commission;
+    COMMISSION [0x86] commission(user: u64, day: u64) -> row::Commission;
+    BONUS [0x87] bonus(last_day: u64) -> row::Bonus, given;
+    BONUS_PART [0x88] bonus_part(last_day: u64, miner: u64) -> row::BonusPart;
 }

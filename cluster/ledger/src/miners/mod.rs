@@ -17,7 +17,7 @@ use crate::record::damaged;
 use crate::stop::Stop;
 
 /// In place of a threshold: no balance is enough.
-const NEVER: u64 = u64::MAX;
+pub(crate) const NEVER: u64 = u64::MAX;
 
 /// A miner that is being changed.
 pub(crate) struct OpenMiner {

@@ -5,7 +5,7 @@
 //! change names its session and is judged here, at its place in the log, so that a session that is
 //! over somewhere is over everywhere.
 //!
-//! Nothing an owner changes moves money to another address. Changes are counted, because what
+//! Nothing an owner changes moves its money to another address. Changes are counted, because what
 //! concerns money is kept for ever beside the operators' changes: those of each session, so that who
 //! has got hold of one cannot use up what its owner needs to undo it, and those of each day, of which
 //! the sessions that can be open at a time leave some over. Closing one is never counted.
@@ -23,6 +23,7 @@ use crate::command::{
     SetMinerPreferences, Settings, WorkerLabel,
 };
 use crate::draft::Draft;
+use crate::incentives::referrals;
 use crate::stop::Stop;
 use crate::terms::{self, check_known};
 use crate::version::is_finalized;
@@ -168,6 +169,9 @@ pub(crate) fn change(
             ..(**token).clone()
         };
         tokens::make(books, &token)?;
+    }
+    if !command.referral_code.is_empty() {
+        referrals::bind(books, settings, miner, &command.referral_code)?;
     }
     if !command.revoked_token_id.is_empty() {
         let token_id = command.revoked_token_id.clone();

@@ -13,8 +13,10 @@ mod ruin;
 
 use raftpool_proto::ledger as row;
 
+use crate::arithmetic::WHOLE_BPS;
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
+use crate::incentives::rules::set_aside_bps;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
 use crate::reserve::ruin::{margin_per_million, required_atomic, ruin_per_million, swing};
@@ -128,14 +130,16 @@ pub(crate) fn note_income(
     })
 }
 
-/// The lowest fee among the offered schemes that are paid from the reserve.
+/// The lowest fee among the offered schemes that are paid from the reserve, after the most that
+/// incentives can take of it.
 fn lowest_fee_bps(settings: &Settings) -> u32 {
     let offered = [
         (settings.pps_offered, settings.pps_fee_bps),
         (settings.fpps_offered, settings.fpps_fee_bps),
     ];
     let offered = offered.into_iter().filter(|(is_offered, _)| *is_offered);
-    offered.map(|(_, fee_bps)| fee_bps).min().unwrap_or(0)
+    let fee_bps = offered.map(|(_, fee_bps)| fee_bps).min().unwrap_or(0);
+    fee_bps * (WHOLE_BPS - set_aside_bps(settings)) / WHOLE_BPS
 }
 
 /// The reserve. Every method fails only when the state cannot be read.

@@ -105,7 +105,7 @@ type Spans = BTreeMap<u64, row::Span>;
 fn read(scan: &Scan<'_>, owner: Owner<'_>, step: Step) -> Result<Spans, StateError> {
     let mut spans = Spans::new();
     scan.each(key::spans_between(owner, step, 0, u64::MAX), |key, span| {
-        spans.insert(key::number_of_span(key).unwrap_or_default(), span);
+        spans.insert(key::number_at_end(key).unwrap_or_default(), span);
         Ok(())
     })?;
     Ok(spans)

@@ -70,7 +70,7 @@ impl LedgerView<'_> {
             .transpose()
     }
 
-    fn series(
+    pub(crate) fn series(
         &self,
         owner: Owner<'_>,
         running: Option<row::RunningSpan>,
@@ -110,7 +110,7 @@ impl LedgerView<'_> {
             key::spans_between(owner, step, first, end),
             Direction::Descending,
             |key, row| {
-                rows.push((key::number_of_span(key).unwrap_or_default(), row));
+                rows.push((key::number_at_end(key).unwrap_or_default(), row));
                 Ok(match rows.len() < SPANS_MAX {
                     true => ControlFlow::Continue(()),
                     false => ControlFlow::Break(()),

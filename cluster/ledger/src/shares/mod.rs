@@ -17,6 +17,8 @@ use crate::arithmetic::{add, add_wide};
 use crate::check::invalid;
 use crate::command::{Account, CreditShares, Scheme, Settings};
 use crate::draft::Draft;
+use crate::incentives::fees::{self, Fee};
+use crate::incentives::rules::set_aside_bps;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
 use crate::record::{wide, wide_bytes};
@@ -76,8 +78,9 @@ struct MinerPart<'a> {
 struct PaidPart {
     shares: u64,
     score: u128,
-    /// In 2^-64 of an atomic unit.
+    /// Both in 2^-64 of an atomic unit.
     payment: u128,
+    fee: u128,
 }
 
 /// Credits work to miners, workers, the pool and the PPLNS window; each record is touched once.
@@ -97,6 +100,7 @@ pub(crate) fn book(
         work,
         scheme,
         payment,
+        fee,
     } in accepted
     {
         let part = parts.entry(work.miner).or_insert_with(|| {
@@ -114,6 +118,7 @@ pub(crate) fn book(
                 part.paid.shares += 1;
                 part.paid.score = part.paid.score.saturating_add(work.score);
                 part.paid.payment += payment;
+                part.paid.fee += fee;
             }
             Scheme::Unspecified | Scheme::Solo => {}
         }
@@ -122,9 +127,10 @@ pub(crate) fn book(
     }
     book_pool(books, pool, round_score)?;
     let mut scores = Vec::with_capacity(order.len());
+    let set_aside_bps = set_aside_bps(settings);
     for address in order {
         let part = &parts[address];
-        let number = book_miner(books, address, part)?;
+        let number = book_miner(books, address, part, set_aside_bps)?;
         scores.push((number, part.window_score));
     }
     window::append(books, settings, &scores)
@@ -150,10 +156,15 @@ fn book_pool(books: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(),
 }
 
 /// Returns the miner's number.
-fn book_miner(books: &mut Draft<'_>, address: &str, part: &MinerPart<'_>) -> Result<u64, Stop> {
+fn book_miner(
+    books: &mut Draft<'_>,
+    address: &str,
+    part: &MinerPart<'_>,
+    set_aside_bps: u32,
+) -> Result<u64, Stop> {
     let mut open = books.open_miner(address)?;
     if part.paid.shares > 0 {
-        pay(books, &mut open, part.paid)?;
+        pay(books, &mut open, part.paid, set_aside_bps)?;
     }
     let miner = &mut open.miner;
     for (name, work) in &part.workers {
@@ -179,14 +190,35 @@ fn book_miner(books: &mut Draft<'_>, address: &str, part: &MinerPart<'_>) -> Res
 }
 
 /// Pays work from the reserve. Fractions of a unit stay in the reserve until they make a whole one.
-fn pay(books: &mut Draft<'_>, open: &mut OpenMiner, paid: PaidPart) -> Result<(), Stop> {
-    let owed = paid.payment + u128::from(open.miner.paid_work_fraction);
-    let amount_atomic = u64::try_from(owed >> 64).map_err(|_| ApplyError::Overflow {
-        what: "payment for a batch",
-    })?;
-    // The lower half.
-    open.miner.paid_work_fraction = (owed & u128::from(u64::MAX)) as u64;
+fn pay(
+    books: &mut Draft<'_>,
+    open: &mut OpenMiner,
+    paid: PaidPart,
+    set_aside_bps: u32,
+) -> Result<(), Stop> {
+    let amount_atomic = whole_units(paid.payment, &mut open.miner.paid_work_fraction)?;
     books.begin_entry(EntryKind::WorkPaid, Subject::Pool, "");
     books.transfer_of(open, Account::Reserve, Account::Mature, amount_atomic)?;
+    if paid.fee > 0 {
+        let fraction = &mut open.miner.open_fees.get_or_insert_default().fraction;
+        let amount_atomic = whole_units(paid.fee, fraction)?;
+        let fee = Fee {
+            amount_atomic,
+            kept_atomic: amount_atomic,
+            account: Account::Reserve,
+        };
+        let set_aside_atomic = fees::note(books, open, &fee, set_aside_bps)?;
+        books.transfer(Account::Reserve, Account::Incentives, set_aside_atomic)?;
+    }
     books.note_paid_work(open.miner.number, paid.shares, paid.score)
+}
+
+/// The atomic units in an amount and a fraction, both in 2^-64 of one; what is left is the new fraction.
+fn whole_units(amount: u128, fraction: &mut u64) -> Result<u64, ApplyError> {
+    let sum = amount + u128::from(*fraction);
+    // The lower half.
+    *fraction = (sum & u128::from(u64::MAX)) as u64;
+    u64::try_from(sum >> 64).map_err(|_| ApplyError::Overflow {
+        what: "payment for a batch",
+    })
 }

@@ -11,6 +11,7 @@ use raftpool_proto::ledger as row;
 use crate::check::invalid;
 use crate::command::{Account, Scheme, Settings};
 use crate::draft::Draft;
+use crate::incentives::rules::set_aside_bps;
 use crate::names::scheme_name;
 use crate::reserve::RESUME_BLOCKS;
 use crate::settings::{fee_bps, is_offered};
@@ -27,6 +28,8 @@ pub(crate) struct Booked<'a> {
     pub(crate) scheme: Scheme,
     /// What it earns at once, in 2^-64 of an atomic unit.
     pub(crate) payment: u128,
+    /// The fee of that, in the same unit; 0 unless something is set aside of it for incentives.
+    pub(crate) fee: u128,
 }
 
 /// Whether work of this scheme is paid at once, from the reserve.
@@ -62,6 +65,7 @@ struct Till {
     /// What may still be paid, less a unit for each share: fractions may become whole.
     left: u128,
     fees_atomic: u64,
+    is_setting_aside: bool,
 }
 
 impl<'a> Desk<'a> {
@@ -156,8 +160,14 @@ impl<'a> Desk<'a> {
         if till.row.is_exhausted {
             return Ok(None);
         }
-        let payment = payment(work.score, income_atomic, fee_bps(settings, scheme));
-        let cost = payment + (1 << 64);
+        let with_fee = |fee_bps| payment(work.score, income_atomic, fee_bps);
+        let payment = with_fee(fee_bps(settings, scheme));
+        // What is set aside leaves the reserve too: the whole fee at most, with a fraction of its own.
+        let (fee, fractions) = match till.is_setting_aside {
+            true => (with_fee(0) - payment, 2),
+            false => (0, 1),
+        };
+        let cost = payment + fee + (fractions << 64);
         match till.left.checked_sub(cost) {
             Some(left) => {
                 till.left = left;
@@ -165,6 +175,7 @@ impl<'a> Desk<'a> {
                     work,
                     scheme,
                     payment,
+                    fee,
                 }))
             }
             None => {
@@ -208,6 +219,7 @@ impl Till {
             row,
             left: u128::from(spendable) << 64,
             fees_atomic: network::average_fees_atomic(books.state())?,
+            is_setting_aside: set_aside_bps(settings) > 0,
         })
     }
 }
@@ -217,6 +229,7 @@ fn unpaid(work: Work<'_>, scheme: Scheme) -> Booked<'_> {
         work,
         scheme,
         payment: 0,
+        fee: 0,
     }
 }
 

@@ -10,6 +10,7 @@ use crate::command::ByUser;
 use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::draft::Draft;
+use crate::incentives::referrals;
 use crate::notices::{contacts, rules};
 use crate::quota::{CHANGES, GUARDED_CHANGES};
 use crate::stop::Stop;
@@ -77,6 +78,7 @@ fn admit(
         | Change::RemovePasskey(_)
         | Change::MakeCredential(_)
         | Change::OwnAddress(_)
+        | Change::SetReferrer(_)
         | Change::AddContact(_)
         | Change::RemoveContact(_) => (Need::StepUp, Some(GUARDED_CHANGES)),
     };
@@ -104,6 +106,10 @@ fn carry_out(
         Change::FollowAddress(follow) => addresses::follow(books, user, follow)?,
         Change::UnfollowAddress(miner) => addresses::unfollow(books, user, miner)?,
         Change::OwnAddress(proof) => addresses::own(books, user, proof)?,
+        Change::SetReferrer(set) => {
+            addresses::check_followed(user, &set.payee)?;
+            referrals::set_referrer(books, user.id, set)?;
+        }
         Change::MakeGroup(group) => groups::make(books, user, group)?,
         Change::ChangeGroup(group) => groups::change(books, user, group)?,
         Change::DeleteGroup(id) => groups::delete(books, user, *id)?,

@@ -7,6 +7,7 @@ use super::{credentials, store};
 use crate::check::check_hash;
 use crate::command::{RegisterUser, Registration, Role, Settings, UserState};
 use crate::draft::Draft;
+use crate::incentives::referrals;
 use crate::quota::{self, DAY_MS};
 use crate::stop::Stop;
 use crate::{Outcome, UserRejection, groups, key, notices};
@@ -90,6 +91,7 @@ pub(crate) fn new(
 pub(crate) fn delete(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     store::replace(books, user.id, None)?;
     groups::forget_user(books, user)?;
+    referrals::forget_user(books, user.id)?;
     notices::forget_user(books, user.id)
 }
 

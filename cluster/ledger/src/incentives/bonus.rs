@@ -1,0 +1,130 @@
+//! The bonus of a period: who shares is found while the rebates are paid, and then the pot is shared in
+//! proportion to work.
+
+use raftpool_proto::ledger::{Bonus, BonusPart, CreditHead, EntryKind};
+
+use super::period::{Period, day_of};
+use super::rules::bonus_of;
+use super::standing::{Days, Member};
+use crate::arithmetic::{add, add_wide, share_of};
+use crate::check::invalid;
+use crate::command::{Account, Settings};
+use crate::draft::Draft;
+use crate::journal::Subject;
+use crate::key;
+use crate::record::{damaged, wide, wide_bytes};
+use crate::stop::Stop;
+
+/// Keeps a bonus that new settings announce from being paid for a period that is over already.
+pub(crate) fn announce(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
+    let period = |settings: &Settings| bonus_of(settings).map(|rules| rules.period);
+    let before = books.get_or_default(&key::settings())?;
+    if period(settings).is_some() && period(settings) != period(&before) {
+        let mut run = books.get_or_default(&key::credit_head())?;
+        run.bonus_from_day = day_of(books.time_ms);
+        books.put(key::credit_head(), &run);
+    }
+    Ok(())
+}
+
+/// Refuses to take from a pot that miners have been promised.
+pub(crate) fn check_free(books: &Draft<'_>, settings: &Settings) -> Result<(), Stop> {
+    let run = books.get_or_default(&key::credit_head())?;
+    if bonus_of(settings).is_some() || run.bonus.is_some() {
+        let problem = "must not be the pot while a bonus is announced or being paid";
+        return Err(invalid("from", problem).into());
+    }
+    Ok(())
+}
+
+/// Has a run that begins pay the bonus of the newest period that is over, unless that has had one.
+pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
+    let Some(rules) = run.rules.as_ref().and_then(|rules| rules.bonus) else {
+        return Ok(());
+    };
+    let running = Period::around(rules.period(), run.day + 1);
+    if running.first_day <= run.bonus_from_day {
+        return Ok(());
+    }
+    let period = Period::around(rules.period(), running.first_day - 1);
+    run.bonus_from_day = running.first_day;
+    run.bonus = Some(Bonus {
+        first_day: period.first_day,
+        last_day: period.last_day,
+        rules: Some(rules),
+        pool_work: wide_bytes(books.view().pool_work(period)?),
+        ..Bonus::default()
+    });
+    Ok(())
+}
+
+/// Enters addresses that are counted together, if they have what the bonus asks for.
+pub(super) fn enter(
+    books: &mut Draft<'_>,
+    bonus: &mut Bonus,
+    party: &[Member],
+    pool_address: &str,
+) -> Result<(), Stop> {
+    let period = period_of(bonus);
+    let members = party.iter().filter(|each| each.may_share(pool_address));
+    let progress = Days::of(members.clone()).progress(period);
+    if !progress.reaches(&bonus.rules.unwrap_or_default(), wide(&bonus.pool_work)?) {
+        return Ok(());
+    }
+    let shared_work = add_wide(wide(&bonus.shared_work)?, progress.work, "work of a bonus")?;
+    bonus.shared_work = wide_bytes(shared_work);
+    for member in members.filter(|each| each.days.work(period) > 0) {
+        let part = BonusPart {
+            work: wide_bytes(member.days.work(period)),
+            amount_atomic: 0,
+        };
+        books.put(key::bonus_part(period.last_day, member.miner.number), &part);
+        bonus.addresses = add(bonus.addresses, 1, "addresses of a bonus")?;
+    }
+    Ok(())
+}
+
+/// Pays so many parts; whether these were the last. Remainders stay in the pot.
+pub(super) fn pay_some(
+    books: &mut Draft<'_>,
+    run: &mut CreditHead,
+    limit: usize,
+) -> Result<bool, Stop> {
+    let mut bonus = run.bonus.take().ok_or_else(|| damaged("bonus of a run"))?;
+    let day = bonus.last_day;
+    if run.last_miner == 0 {
+        bonus.pot_atomic = books.account(Account::Bonus)?;
+    }
+    let mut parts = Vec::new();
+    if bonus.pot_atomic >= bonus.rules.unwrap_or_default().pot_min_atomic {
+        let range = key::bonus_parts_after(day, Some(run.last_miner));
+        parts = books.view().page(range, limit, |key, part| {
+            let number = key::number_at_end(key).ok_or_else(|| damaged("part of a bonus"))?;
+            Ok((number, part))
+        })?;
+    }
+    books.begin_entry(EntryKind::BonusPaid, Subject::Day(day), "");
+    let shared_work = wide(&bonus.shared_work)?;
+    for (number, part) in &mut parts {
+        let amount = share_of(bonus.pot_atomic, wide(&part.work)?, shared_work);
+        let mut open = books.open_miner_of_number(*number)?;
+        books.transfer_of(&mut open, Account::Bonus, Account::Mature, amount)?;
+        books.close_miner(open)?;
+        part.amount_atomic = amount;
+        books.put(key::bonus_part(day, *number), part);
+        bonus.paid_atomic = add(bonus.paid_atomic, amount, "parts of a bonus")?;
+        run.last_miner = *number;
+    }
+    match parts.len() < limit {
+        true => books.put(key::bonus(day), &bonus),
+        false => run.bonus = Some(bonus),
+    }
+    Ok(run.bonus.is_none())
+}
+
+pub(super) fn period_of(bonus: &Bonus) -> Period {
+    Period {
+        first_day: bonus.first_day,
+        last_day: bonus.last_day,
+    }
+}

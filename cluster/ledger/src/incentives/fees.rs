@@ -1,0 +1,84 @@
+//! The fees of each miner until the daily run, and what is set aside of them. They are in the miner's
+//! record, which is written anyway whenever it pays one.
+
+use raftpool_proto::ledger as row;
+
+use super::period::day_of;
+use crate::arithmetic::{WHOLE_BPS, add, basis_points};
+use crate::command::Account;
+use crate::draft::Draft;
+use crate::miners::OpenMiner;
+use crate::stop::{ApplyError, Stop};
+
+/// A fee that a miner has paid.
+pub(crate) struct Fee {
+    pub(crate) amount_atomic: u64,
+    /// What the pool has not donated of it.
+    pub(crate) kept_atomic: u64,
+    /// The account that gets what no incentive takes.
+    pub(crate) account: Account,
+}
+
+/// Notes a fee, and says how much of it must be in the account of incentives from now on. That is
+/// rounded up, so that many small fees cover the rebate on their sum.
+pub(crate) fn note(
+    books: &mut Draft<'_>,
+    open: &mut OpenMiner,
+    fee: &Fee,
+    set_aside_bps: u32,
+) -> Result<u64, Stop> {
+    if set_aside_bps == 0 || fee.amount_atomic == 0 {
+        return Ok(0);
+    }
+    let free_atomic = basis_points(fee.amount_atomic, WHOLE_BPS - set_aside_bps);
+    let set_aside_atomic = (fee.amount_atomic - free_atomic).min(fee.kept_atomic);
+    let fees = open.miner.open_fees.get_or_insert_default();
+    let today = day_of(books.time_ms);
+    close_days_before(fees, today)?;
+    fees.day = today;
+    let new = row::Fees {
+        fee_atomic: fee.amount_atomic,
+        set_aside_atomic: [(fee.account.into(), set_aside_atomic)].into(),
+    };
+    merge(fees.of_day.get_or_insert_default(), new)?;
+    books.note_fee(open.miner.number, fee.amount_atomic);
+    Ok(set_aside_atomic)
+}
+
+/// Whether a miner has fees for the run of a day.
+pub(super) fn are_due(miner: &row::Miner, day: u64) -> bool {
+    let fees = miner.open_fees.as_deref();
+    fees.is_some_and(|fees| fees.earlier.is_some() || fees.day <= day && fees.of_day.is_some())
+}
+
+/// Takes them out of its record.
+pub(super) fn take_due(miner: &mut row::Miner, day: u64) -> Result<Option<row::Fees>, ApplyError> {
+    let Some(fees) = &mut miner.open_fees else {
+        return Ok(None);
+    };
+    close_days_before(fees, day + 1)?;
+    Ok(fees.earlier.take())
+}
+
+/// All fees of a miner that wait for a run.
+pub(super) fn open_fees(miner: &row::Miner) -> impl Iterator<Item = &row::Fees> {
+    let fees = miner.open_fees.iter();
+    fees.flat_map(|fees| fees.of_day.iter().chain(&fees.earlier))
+}
+
+fn close_days_before(fees: &mut row::OpenFees, day: u64) -> Result<(), ApplyError> {
+    match fees.of_day.take_if(|_| fees.day < day) {
+        Some(ended) => merge(fees.earlier.get_or_insert_default(), ended),
+        None => Ok(()),
+    }
+}
+
+fn merge(into: &mut row::Fees, from: row::Fees) -> Result<(), ApplyError> {
+    // Fees of paid work are only counted, and no supply bounds them; what is set aside is money.
+    into.fee_atomic = into.fee_atomic.saturating_add(from.fee_atomic);
+    for (account, amount_atomic) in from.set_aside_atomic {
+        let sum = into.set_aside_atomic.entry(account).or_default();
+        *sum = add(*sum, amount_atomic, "what is set aside")?;
+    }
+    Ok(())
+}

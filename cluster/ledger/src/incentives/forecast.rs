@@ -1,0 +1,234 @@
+//! What rules would have cost in the last 30 whole days.
+//!
+//! Without incentives nobody's fee is noted, so this is an estimate: the journal says what blocks and
+//! paid work brought, and that is spread over the miners by their work, each day of which has the tier
+//! that it would have had. A miner counts under the scheme by which it was paid last.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raftpool_proto::ledger::EntryKind;
+use raftpool_proto::ledger::block::End;
+
+use super::period::{Period, day_of, start_ms};
+use super::rules::{pot_bps, rebate_bps, set_aside_bps};
+use super::standing::{Days, LOYALTY_DAYS, Member};
+use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
+use crate::command::{Account, Incentives, Scheme, Settings};
+use crate::journal::view::{JournalEntry, JournalQuery};
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::settings::{fee_bps, is_offered};
+use crate::shares::schemes::is_paid_at_once;
+
+const DAYS: u64 = 30;
+const ENTRIES_PER_STEP: usize = 5_000;
+const MINERS_PER_STEP: usize = 250;
+/// Lines of a statement among which a miner's newest pay is looked for.
+const LINES_LOOKED_AT: usize = 12;
+
+/// What rules would have cost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Cost {
+    /// In these days.
+    pub period: Period,
+    /// The fees that miners paid.
+    pub fees_atomic: u64,
+    /// What they would have got back.
+    pub rebates_atomic: u64,
+    /// What the referrals that there are would have brought.
+    pub commissions_atomic: u64,
+    /// What would have gone into the pot.
+    pub pot_atomic: u64,
+    /// All three together if everybody had the best rebate and a referrer.
+    pub at_most_atomic: u64,
+    /// Addresses with work.
+    pub miners: u64,
+    /// Those of them with a rebate on any day.
+    pub miners_with_rebate: u64,
+}
+
+/// A [`Cost`] in the making. It reads every miner, so it goes in steps, each of which may have a newer
+/// view: days that are over do not change.
+#[derive(Debug, Clone)]
+pub struct Forecast {
+    rules: Incentives,
+    set_aside_bps: u32,
+    cost: Cost,
+    /// Where the journal is read on; none when it is read.
+    journal: Option<JournalQuery>,
+    last_miner: u64,
+    /// Miners ahead of that one that were counted with their account.
+    counted: BTreeSet<u64>,
+    /// The fees of blocks by scheme, and what PPS and FPPS paid.
+    block_fees_atomic: BTreeMap<Scheme, u64>,
+    paid_atomic: u64,
+    work: BTreeMap<Scheme, Weighed>,
+}
+
+/// Work in ten-thousandths: all, the part whose fee is given back, and the rest of what is referred.
+#[derive(Debug, Clone, Copy, Default)]
+struct Weighed {
+    all: u128,
+    rebated: u128,
+    referred: u128,
+}
+
+impl Forecast {
+    /// For the incentives of `settings`, over the days before that of `now_ms`.
+    pub fn new(settings: &Settings, now_ms: u64) -> Self {
+        let period = Period::ending(day_of(now_ms).saturating_sub(1), DAYS);
+        Self {
+            rules: settings.incentives.as_deref().cloned().unwrap_or_default(),
+            set_aside_bps: set_aside_bps(settings),
+            cost: Cost {
+                period,
+                fees_atomic: 0,
+                rebates_atomic: 0,
+                commissions_atomic: 0,
+                pot_atomic: 0,
+                at_most_atomic: 0,
+                miners: 0,
+                miners_with_rebate: 0,
+            },
+            journal: Some(JournalQuery::Since(start_ms(period.first_day))),
+            last_miner: 0,
+            counted: BTreeSet::new(),
+            block_fees_atomic: BTreeMap::new(),
+            paid_atomic: 0,
+            work: BTreeMap::new(),
+        }
+    }
+
+    /// Reads on for some tens of milliseconds; the cost once all is read.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn step(&mut self, view: &LedgerView<'_>) -> Result<Option<Cost>> {
+        if let Some(query) = self.journal.take() {
+            for entry in view.journal(query, ENTRIES_PER_STEP)? {
+                if !self.cost.period.contains(day_of(entry.time_ms)) {
+                    self.journal = None;
+                    break;
+                }
+                self.journal = Some(JournalQuery::After(Some((entry.index, entry.kind))));
+                self.count_entry(view, &entry)?;
+            }
+            return Ok(None);
+        }
+        let in_force = view.settings()?.unwrap_or_default();
+        let miners = view.load(key::totals())?.unwrap_or_default().miners;
+        let history = Period::ending(self.cost.period.last_day, DAYS + LOYALTY_DAYS);
+        let mut seen = 0;
+        while seen < MINERS_PER_STEP && self.last_miner < miners {
+            self.last_miner += 1;
+            if !self.counted.contains(&self.last_miner) {
+                let party = view.party(&view.address_of(self.last_miner)?, history)?;
+                seen += party.len();
+                self.count_party(view, &in_force, &party)?;
+            }
+            self.counted.remove(&self.last_miner);
+        }
+        Ok((self.last_miner >= miners).then(|| self.sum_up(&in_force)))
+    }
+
+    /// How many miners it has read; they come after the journal.
+    pub fn miners_read(&self) -> u64 {
+        self.last_miner
+    }
+
+    fn count_entry(&mut self, view: &LedgerView<'_>, entry: &JournalEntry) -> Result<()> {
+        match (entry.kind, entry.block_number) {
+            (EntryKind::WorkPaid, _) => {
+                let paid = entry.amounts.get(&Account::Mature);
+                self.paid_atomic += paid.map_or(0, |paid| paid.unsigned_abs());
+            }
+            (EntryKind::BlockSettled, Some(number)) => {
+                let block = view.load(key::block(number))?.unwrap_or_default();
+                if let Some(End::Settled(settled)) = &block.end {
+                    let fees_atomic = self.block_fees_atomic.entry(block.scheme()).or_default();
+                    *fees_atomic += settled.fee_atomic;
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn count_party(
+        &mut self,
+        view: &LedgerView<'_>,
+        in_force: &Settings,
+        party: &[Member],
+    ) -> Result<()> {
+        let (period, joint) = (self.cost.period, Days::of(party));
+        let standing = |day| (day, joint.standing(day, party.len()));
+        let standings: Vec<_> = (period.first_day..=period.last_day).map(standing).collect();
+        for member in party {
+            let number = member.miner.number;
+            let is_new = number >= self.last_miner && self.counted.insert(number);
+            if !is_new || member.days.work(period) == 0 {
+                continue;
+            }
+            let referral = view.earning_referral(&member.address, number)?;
+            let referred = referral.map(|(referral, _)| referral.first_day..=referral.last_day);
+            let scheme = scheme_of(view, in_force, &member.address)?;
+            let sums = self.work.entry(scheme).or_default();
+            let rebated_before = sums.rebated;
+            for (day, standing) in &standings {
+                let work = member.days.work(Period::ending(*day, 1));
+                let back = rebate_bps(&self.rules, &member.address, *standing).min(WHOLE_BPS);
+                sums.all += work * u128::from(WHOLE_BPS);
+                sums.rebated += work * u128::from(back);
+                if referred.as_ref().is_some_and(|days| days.contains(day)) {
+                    sums.referred += work * u128::from(WHOLE_BPS - back);
+                }
+            }
+            self.cost.miners += 1;
+            self.cost.miners_with_rebate += u64::from(sums.rebated > rebated_before);
+        }
+        Ok(())
+    }
+
+    fn sum_up(&self, in_force: &Settings) -> Cost {
+        let work_of = |scheme| self.work.get(&scheme).copied().unwrap_or_default();
+        let paid_work = work_of(Scheme::Pps).all + work_of(Scheme::Fpps).all;
+        let mut fees = self.block_fees_atomic.clone();
+        for scheme in [Scheme::Pps, Scheme::Fpps] {
+            let paid_atomic = share_of(self.paid_atomic, work_of(scheme).all, paid_work);
+            let fee_bps = fee_bps(in_force, scheme);
+            let fee_atomic = share_of(paid_atomic, fee_bps.into(), (WHOLE_BPS - fee_bps).into());
+            fees.insert(scheme, fee_atomic);
+        }
+        let (mut cost, mut referred_atomic) = (self.cost, 0);
+        for (scheme, fee_atomic) in fees {
+            let work = work_of(scheme);
+            cost.fees_atomic += fee_atomic;
+            cost.rebates_atomic += share_of(fee_atomic, work.rebated, work.all);
+            referred_atomic += share_of(fee_atomic, work.referred, work.all);
+        }
+        let paid_atomic = cost.fees_atomic - cost.rebates_atomic;
+        cost.commissions_atomic = basis_points(referred_atomic, self.rules.referral_bps);
+        cost.pot_atomic = basis_points(paid_atomic, pot_bps(&self.rules));
+        cost.at_most_atomic = basis_points(cost.fees_atomic, self.set_aside_bps);
+        cost
+    }
+}
+
+/// The scheme by which a miner was paid last. The journal does not tell PPS from FPPS: there, and
+/// where nothing was paid, the miner's preference and the pool's default decide.
+fn scheme_of(view: &LedgerView<'_>, in_force: &Settings, address: &str) -> Result<Scheme> {
+    let preferred = view.load(key::preferences(address))?.unwrap_or_default();
+    let usual = in_force.default_scheme();
+    let likely = [preferred.scheme(), usual, Scheme::Fpps, Scheme::Pps];
+    let mut likely = likely.into_iter().filter(|it| is_offered(in_force, *it));
+    for (entry, _) in view.statement(address, None, LINES_LOOKED_AT)? {
+        if let Some(number) = entry.block_number {
+            return Ok(view.load(key::block(number))?.unwrap_or_default().scheme());
+        }
+        if entry.kind == EntryKind::WorkPaid {
+            let paid_at_once = likely.find(|scheme| is_paid_at_once(*scheme));
+            return Ok(paid_at_once.unwrap_or(Scheme::Pps));
+        }
+    }
+    Ok(likely.next().unwrap_or(usual))
+}

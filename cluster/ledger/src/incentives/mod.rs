@@ -1,0 +1,26 @@
+//! Incentives: what the pool gives back of its fees, as rebates, commissions and bonuses.
+//!
+//! Blocks and shares cost the full fee, of which `fees` sets aside for each miner the most that the
+//! `rules` could give. After midnight the `run` pays out of that by each miner's `standing`, and returns
+//! the rest. So nothing is credited that was not taken, and an orphan has nothing to take back.
+
+pub(crate) mod bonus;
+pub(crate) mod fees;
+mod forecast;
+mod period;
+mod rebates;
+pub(crate) mod referrals;
+pub(crate) mod rules;
+pub(crate) mod run;
+mod standing;
+pub(crate) mod verify;
+mod view;
+
+pub use forecast::{Cost, Forecast};
+pub use period::{Period, day_of, start_ms};
+pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
+pub use referrals::{BINDING_DAYS, REFERRAL_DAYS};
+pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps, set_aside_bps};
+pub use run::MINERS_PER_STEP;
+pub use standing::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, Standing};
+pub use view::{Bonus, BonusPart, CreditRun, NextBonus};

@@ -1,0 +1,81 @@
+//! What a day's fees of a miner come to: its rebate, the parts of referrer and pot, and the pool's rest.
+
+use raftpool_proto::ledger::{Credit, Fees};
+
+use super::rules::{pot_bps, rebate_bps};
+use super::standing::{Days, Member};
+use super::{fees, referrals};
+use crate::arithmetic::{basis_points, share_of};
+use crate::command::{Account, Incentives};
+use crate::draft::Draft;
+use crate::key;
+use crate::miners::OpenMiner;
+use crate::record::damaged;
+use crate::stop::Stop;
+
+/// Credits a day to addresses that are counted together.
+pub(super) fn pay(
+    books: &mut Draft<'_>,
+    rules: &Incentives,
+    day: u64,
+    party: &[Member],
+) -> Result<(), Stop> {
+    let standing = Days::of(party).standing(day, party.len());
+    for Member { address, .. } in party {
+        let mut open = books.open_miner(address)?;
+        open.miner.counted_day = day;
+        if let Some(fees) = fees::take_due(&mut open.miner, day)? {
+            let mut credit = Credit {
+                day,
+                fee_atomic: fees.fee_atomic,
+                set_aside_atomic: fees.set_aside_atomic.values().sum(),
+                addresses: standing.addresses,
+                hashrate: standing.hashrate,
+                loyal_days: standing.loyal_days,
+                rebate_bps: rebate_bps(rules, address, standing),
+                ..Credit::default()
+            };
+            let left_atomic = share_out(books, rules, &mut open, &mut credit)?;
+            give_back(books, &fees, left_atomic)?;
+            books.put(key::credit(open.miner.number, day), &credit);
+        }
+        books.close_miner(open)?;
+    }
+    Ok(())
+}
+
+/// Gives each their part as far as what was set aside reaches, and returns what is left of that.
+fn share_out(
+    books: &mut Draft<'_>,
+    rules: &Incentives,
+    open: &mut OpenMiner,
+    credit: &mut Credit,
+) -> Result<u64, Stop> {
+    let mut left = credit.set_aside_atomic;
+    let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(left);
+    books.transfer_of(open, Account::Incentives, Account::Mature, rebate)?;
+    credit.rebate_atomic = rebate;
+    left -= rebate;
+
+    let paid = credit.fee_atomic - rebate;
+    let commission = basis_points(paid, rules.referral_bps).min(left);
+    credit.to_referrer_atomic = referrals::owe(books, open, credit.day, commission)?;
+    left -= credit.to_referrer_atomic;
+
+    credit.to_pot_atomic = basis_points(paid, pot_bps(rules)).min(left);
+    books.transfer(Account::Incentives, Account::Bonus, credit.to_pot_atomic)?;
+    Ok(left - credit.to_pot_atomic)
+}
+
+/// Returns an amount to the accounts that set it aside, in proportion; the last gets the remainder.
+fn give_back(books: &mut Draft<'_>, fees: &Fees, mut left_atomic: u64) -> Result<(), Stop> {
+    let mut whole: u64 = fees.set_aside_atomic.values().sum();
+    for (account, part) in &fees.set_aside_atomic {
+        let account = Account::try_from(*account).map_err(|_| damaged("account of a fee"))?;
+        let back_atomic = share_of(left_atomic, (*part).into(), whole.into());
+        books.transfer(Account::Incentives, account, back_atomic)?;
+        left_atomic -= back_atomic;
+        whole -= part;
+    }
+    Ok(())
+}

@@ -1,0 +1,197 @@
+//! Referrals: a user's code, the addresses that are bound to it, and its commissions.
+//!
+//! A day's commissions are gathered and paid as one sum in an entry of their own, because the journal
+//! is public: beside the rebate of the miner they came from, they would name it.
+
+use raftpool_proto::ledger::{Reference, Referral, Referrer, User};
+
+use super::period::day_of;
+use crate::arithmetic::add;
+use crate::check::invalid;
+use crate::command::{Account, SetReferrer, Settings, UserState};
+use crate::draft::Draft;
+use crate::miners::OpenMiner;
+use crate::quota::DAY_MS;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::damaged;
+use crate::stop::Stop;
+use crate::users::check::require;
+use crate::{Rejection, UserRejection, key};
+
+/// Days after its first share in which an address can be bound.
+pub const BINDING_DAYS: u64 = 30;
+/// Days that bring a commission, from that of the binding on.
+pub const REFERRAL_DAYS: u64 = 365;
+
+const CODE: &str = "referral_code";
+
+/// Gives a user a code unless it has one, and sets where its commissions go.
+pub(crate) fn set_referrer(
+    books: &mut Draft<'_>,
+    user_id: u64,
+    SetReferrer { code, payee }: &SetReferrer,
+) -> Result<(), Stop> {
+    let settings = books.get_or_default(&key::settings())?;
+    check_offered(&settings)?;
+    let problem = "must not be the pool's own address, which cannot be paid";
+    require(*payee != settings.pool_address, "payee", problem)?;
+    let mut referrer = books.get_or_default(&key::referrer(user_id))?;
+    if referrer.code.is_empty() {
+        let is_letter = |each: u8| each.is_ascii_lowercase() || each.is_ascii_digit();
+        let is_good = (8..=16).contains(&code.len()) && code.bytes().all(is_letter);
+        require(is_good, "code", "must be 8 to 16 of a-z and 0-9")?;
+        if books.get(&key::referral_code(code))?.is_some() {
+            return Err(UserRejection::Exists("referral code").into());
+        }
+        books.put(key::referral_code(code), &Reference { number: user_id });
+        referrer.code.clone_from(code);
+    }
+    referrer.payee.clone_from(payee);
+    books.put(key::referrer(user_id), &referrer);
+    Ok(())
+}
+
+/// Binds an address to the user of a code; its owner has asked for it.
+pub(crate) fn bind(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    address: &str,
+    code: &str,
+) -> Result<(), Stop> {
+    check_offered(settings)?;
+    let unknown = || invalid(CODE, "is not one of this pool");
+    let known = books.get(&key::referral_code(code))?;
+    let user_id = known.ok_or_else(unknown)?.number;
+    let number = books.get_or_default(&key::miner(address))?.number;
+    if let Some(bound) = books.get(&key::referral(number))? {
+        let problem = "cannot be changed: an address is referred once";
+        return Ok(require(bound.user_id == user_id, CODE, problem)?);
+    }
+    let until_ms = books.view().bindable_until_ms(address)?;
+    require(
+        until_ms.is_some_and(|until_ms| books.time_ms < until_ms),
+        CODE,
+        "must be given within 30 days of the first share of the address and its account",
+    )?;
+    let (user, mut referrer) = books.view().active_referrer(user_id)?.ok_or_else(unknown)?;
+    let is_other = !is_own(&user, &referrer, address);
+    require(is_other, CODE, "must not be your own")?;
+    referrer.referred = add(referrer.referred, 1, "referred addresses")?;
+    books.put(key::referrer(user_id), &referrer);
+    let first_day = day_of(books.time_ms);
+    let referral = Referral {
+        user_id,
+        first_day,
+        last_day: first_day + REFERRAL_DAYS - 1,
+        commission_atomic: 0,
+    };
+    books.put(key::referral(number), &referral);
+    Ok(())
+}
+
+/// Notes a commission for the referrer of a miner, and returns it; 0 when nobody gets one that day.
+pub(super) fn owe(
+    books: &mut Draft<'_>,
+    open: &OpenMiner,
+    day: u64,
+    amount_atomic: u64,
+) -> Result<u64, Stop> {
+    let number = open.miner.number;
+    let Some((mut referral, payee)) = books.view().earning_referral(&open.address, number)? else {
+        return Ok(0);
+    };
+    if amount_atomic == 0 || !(referral.first_day..=referral.last_day).contains(&day) {
+        return Ok(0);
+    }
+    referral.commission_atomic = add(referral.commission_atomic, amount_atomic, "commissions")?;
+    books.put(key::referral(number), &referral);
+    books.change(key::commission_due(referral.user_id), |due| {
+        (due.day, due.payee) = (day, payee);
+        due.amount_atomic = add(due.amount_atomic, amount_atomic, "a commission")?;
+        Ok(amount_atomic)
+    })
+}
+
+/// Pays so many of the commissions that are due; whether these were the last.
+pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop> {
+    let view = books.view();
+    let dues = view.page(key::commissions_due(), limit, |key, due| {
+        let user_id = key::number_after_kind(key).ok_or_else(|| damaged("commission"))?;
+        Ok((user_id, due))
+    })?;
+    for (user_id, due) in &dues {
+        let (day, amount) = (due.day, due.amount_atomic);
+        books.delete(key::commission_due(*user_id));
+        let mut open = books.open_miner(&due.payee)?;
+        books.transfer_of(&mut open, Account::Incentives, Account::Mature, amount)?;
+        books.change(key::credit(open.miner.number, day), |credit| {
+            credit.day = day;
+            credit.commission_atomic = add(credit.commission_atomic, amount, "commissions")?;
+            Ok(())
+        })?;
+        books.close_miner(open)?;
+        if let Some(mut referrer) = books.get(&key::referrer(*user_id))? {
+            referrer.earned_atomic = add(referrer.earned_atomic, amount, "commissions")?;
+            books.put(key::referrer(*user_id), &referrer);
+            books.put(key::commission(*user_id, day), due);
+        }
+    }
+    Ok(dues.len() < limit)
+}
+
+/// Deletes the code and the history of a user. What is due to it already is still paid.
+pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
+    if let Some(referrer) = books.get(&key::referrer(user_id))? {
+        books.delete(key::referral_code(&referrer.code));
+        books.delete(key::referrer(user_id));
+        books.delete_all(key::commissions_below(user_id, None))?;
+    }
+    Ok(())
+}
+
+fn check_offered(settings: &Settings) -> Result<(), Rejection> {
+    let rules = settings.incentives.as_ref();
+    let is_offered = rules.is_some_and(|rules| rules.referral_bps > 0);
+    require(is_offered, "referrals", "are not offered by this pool")
+}
+
+fn is_own(user: &User, referrer: &Referrer, address: &str) -> bool {
+    let mut addresses = user.addresses.iter();
+    referrer.payee == address || addresses.any(|each| each.is_owned && each.miner == address)
+}
+
+impl LedgerView<'_> {
+    /// Before when an address can be bound to a referrer; none before its first share.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn bindable_until_ms(&self, address: &str) -> ViewResult<Option<u64>> {
+        let mut firsts_ms = Vec::new();
+        for address in self.party_addresses(address)? {
+            let miner = self.load(key::miner(&address))?.unwrap_or_default();
+            firsts_ms.extend((miner.shares > 0).then_some(miner.first_share_ms));
+        }
+        let first_ms = firsts_ms.into_iter().min();
+        Ok(first_ms.map(|first_ms| first_ms.saturating_add(BINDING_DAYS * DAY_MS)))
+    }
+
+    /// A miner's referral with the address that its commissions go to, if its referrer may have any.
+    pub(super) fn earning_referral(
+        &self,
+        address: &str,
+        number: u64,
+    ) -> ViewResult<Option<(Referral, String)>> {
+        let Some(referral) = self.load(key::referral(number))? else {
+            return Ok(None);
+        };
+        let referrer = self.active_referrer(referral.user_id)?;
+        let referrer = referrer.filter(|(user, referrer)| !is_own(user, referrer, address));
+        Ok(referrer.map(|(_, referrer)| (referral, referrer.payee)))
+    }
+
+    fn active_referrer(&self, user_id: u64) -> ViewResult<Option<(User, Referrer)>> {
+        let user = self.load(key::user(user_id))?;
+        let user = user.filter(|user| user.state() == UserState::Active);
+        Ok(user.zip(self.load(key::referrer(user_id))?))
+    }
+}

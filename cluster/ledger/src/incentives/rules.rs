@@ -1,0 +1,111 @@
+//! The operator's rules: what they give whom, the most that they can give, and which are refused.
+
+use super::standing::{LOYALTY_DAYS, Standing};
+use crate::Rejection;
+use crate::arithmetic::WHOLE_BPS;
+use crate::check::{check_address, invalid};
+use crate::command::{BonusPeriod, BonusRules, Incentives, Settings};
+use crate::users::check::require;
+
+/// Most tiers.
+pub const TIERS_MAX: usize = 16;
+/// Most addresses with a rebate by hand: every command reads the settings.
+pub const ADDRESS_REBATES_MAX: usize = 200;
+
+/// The part of its fee that an address of this standing gets back.
+pub fn rebate_bps(rules: &Incentives, address: &str, standing: Standing) -> u32 {
+    let reached = rules.tiers.iter().filter(|tier| standing.reaches(tier));
+    let by_hand = rules.address_rebates_bps.get(address).copied();
+    let parts = reached.map(|tier| tier.rebate_bps).chain(by_hand);
+    parts.max().unwrap_or(0)
+}
+
+/// The most that the settings can give of a fee, rounded up: the best rebate, and of what that leaves
+/// the parts of referrer and pot.
+pub fn set_aside_bps(settings: &Settings) -> u32 {
+    let Some(rules) = &settings.incentives else {
+        return 0;
+    };
+    let best = rebates(rules).max().unwrap_or(0).min(WHOLE_BPS);
+    best + ((WHOLE_BPS - best) * passed_on_bps(rules).min(WHOLE_BPS)).div_ceil(WHOLE_BPS)
+}
+
+/// The part of the fees after rebates that fills the pot.
+pub(super) fn pot_bps(rules: &Incentives) -> u32 {
+    rules.bonus.map_or(0, |bonus| bonus.fee_part_bps)
+}
+
+/// The bonus that is announced.
+pub(crate) fn bonus_of(settings: &Settings) -> Option<BonusRules> {
+    settings.incentives.as_ref()?.bonus
+}
+
+fn passed_on_bps(rules: &Incentives) -> u32 {
+    rules.referral_bps.saturating_add(pot_bps(rules))
+}
+
+fn rebates(rules: &Incentives) -> impl Iterator<Item = u32> {
+    let of_tiers = rules.tiers.iter().map(|tier| tier.rebate_bps);
+    of_tiers.chain(rules.address_rebates_bps.values().copied())
+}
+
+/// Refuses rules that are out of bounds, or could give more than fees bring.
+pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
+    let Some(rules) = &settings.incentives else {
+        return Ok(());
+    };
+    check_rebates(rules)?;
+    rules.bonus.map_or(Ok(()), check_bonus)?;
+    require(
+        passed_on_bps(rules) <= WHOLE_BPS,
+        "incentives",
+        "could give more than fees bring: referral_bps and the bonus's fee_part_bps must be at \
+         most 10000 (100 %) together",
+    )?;
+    let (given, donated) = (set_aside_bps(settings), settings.donation_bps);
+    if given.saturating_add(donated) > WHOLE_BPS {
+        let problem = format!(
+            "could give more than fees bring: the best rebate, the referrer and the pot take \
+             {given} of 10000, and donation_bps takes {donated}"
+        );
+        return Err(invalid("incentives", problem));
+    }
+    Ok(())
+}
+
+fn check_rebates(rules: &Incentives) -> Result<(), Rejection> {
+    let (tiers, by_hand) = (&rules.tiers, &rules.address_rebates_bps);
+    let field = "incentives.tiers";
+    require(tiers.len() <= TIERS_MAX, field, "must be at most 16")?;
+    let days_min = tiers.iter().map(|tier| tier.days_min).max().unwrap_or(0);
+    let problem = "must not ask for more than 90 days";
+    require(u64::from(days_min) <= LOYALTY_DAYS, field, problem)?;
+    let (field, problem) = ("incentives.address_rebates_bps", "must be at most 200");
+    require(by_hand.len() <= ADDRESS_REBATES_MAX, field, problem)?;
+    for address in by_hand.keys() {
+        check_address(field, address)?;
+    }
+    require(
+        rebates(rules).all(|rebate_bps| rebate_bps <= WHOLE_BPS),
+        "incentives",
+        "could give more than fees bring: a rebate must be at most 10000 (100 % of the fee)",
+    )
+}
+
+fn check_bonus(bonus: BonusRules) -> Result<(), Rejection> {
+    let days_max = match BonusPeriod::try_from(bonus.period) {
+        Ok(BonusPeriod::Week) => 7,
+        Ok(BonusPeriod::Month) => 28,
+        Err(_) => return Err(invalid("incentives.bonus.period", "must be week or month")),
+    };
+    require(
+        bonus.days_min <= days_max,
+        "incentives.bonus.days_min",
+        "must be at most 7 for a week and 28 for a month",
+    )?;
+    require(
+        bonus.mark_bps <= WHOLE_BPS,
+        "incentives.bonus.mark_bps",
+        "must be at most 10000 (100 %)",
+    )
+}

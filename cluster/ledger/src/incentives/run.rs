@@ -1,0 +1,112 @@
+//! The daily run: rebates, then commissions, then a bonus, in steps so small that no share waits.
+//!
+//! The books alone say which step is next, so a new leader goes on where the old one died, and a step
+//! that is proposed twice is two steps.
+
+use raftpool_proto::ledger::{CreditHead, CreditPhase, EntryKind};
+
+use super::period::{Period, day_of};
+use super::standing::LOYALTY_DAYS;
+use super::{bonus, fees, rebates, referrals};
+use crate::command::{CreditMiners, Settings};
+use crate::draft::Draft;
+use crate::journal::Subject;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::stop::Stop;
+use crate::{Outcome, key};
+
+/// Miners after which a step ends; the addresses of an account are never parted.
+pub const MINERS_PER_STEP: usize = 32;
+
+pub(crate) fn step(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    _: &CreditMiners,
+) -> Result<Outcome, Stop> {
+    if !books.view().is_credit_due(books.time_ms)? {
+        return Ok(Outcome::Done);
+    }
+    let mut run = books.get_or_default(&key::credit_head())?;
+    if run.phase() == CreditPhase::Done {
+        run.day = day_of(books.time_ms) - 1;
+        run.rules = settings.incentives.as_deref().cloned();
+        bonus::open(books, &mut run)?;
+        run.set_phase(CreditPhase::Rebates);
+    }
+    let day = Subject::Day(run.day);
+    let next = match run.phase() {
+        CreditPhase::Done | CreditPhase::Rebates => {
+            books.begin_entry(EntryKind::RebatesPaid, day, "");
+            count_some(books, settings, &mut run)?.then_some(CreditPhase::Commissions)
+        }
+        CreditPhase::Commissions => {
+            books.begin_entry(EntryKind::CommissionsPaid, day, "");
+            referrals::pay_some(books, MINERS_PER_STEP)?.then_some(match run.bonus {
+                Some(_) => CreditPhase::Bonus,
+                None => CreditPhase::Done,
+            })
+        }
+        CreditPhase::Bonus => {
+            bonus::pay_some(books, &mut run, MINERS_PER_STEP)?.then_some(CreditPhase::Done)
+        }
+    };
+    if let Some(next) = next {
+        run.set_phase(next);
+        run.last_miner = 0;
+        run.rules = None;
+    }
+    books.put(key::credit_head(), &run);
+    Ok(Outcome::Done)
+}
+
+/// Pays the rebates of the next miners and enters them for the bonus; whether these were the last.
+fn count_some(
+    books: &mut Draft<'_>,
+    settings: &Settings,
+    run: &mut CreditHead,
+) -> Result<bool, Stop> {
+    let miners = books.get_or_default(&key::totals())?.miners;
+    let (day, rules) = (run.day, run.rules.clone().unwrap_or_default());
+    let mut seen = 0;
+    while seen < MINERS_PER_STEP && run.last_miner < miners {
+        run.last_miner += 1;
+        let address = books.view().address_of(run.last_miner)?;
+        let miner = books.get_or_default(&key::miner(&address))?;
+        let bonus = run.bonus.as_mut();
+        let last_day = day_of(miner.last_share_ms);
+        let may_share = bonus.as_ref().is_some_and(|due| last_day >= due.first_day);
+        if miner.counted_day == day || !(may_share || fees::are_due(&miner, day)) {
+            seen += 1;
+            continue;
+        }
+        let period = Period::ending(day, LOYALTY_DAYS);
+        let mut party = books.view().party(&address, period)?;
+        seen += party.len();
+        // An address that moves to another account during the run lends its work to one of them only.
+        party.retain(|member| member.miner.counted_day != day);
+        rebates::pay(books, &rules, day, &party)?;
+        if let Some(bonus) = bonus {
+            bonus::enter(books, bonus, &party, &settings.pool_address)?;
+        }
+    }
+    Ok(run.last_miner == miners)
+}
+
+impl LedgerView<'_> {
+    /// Whether a `CreditMiners` that is proposed at this time has anything to do.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn is_credit_due(&self, now_ms: u64) -> ViewResult<bool> {
+        let run = self.load(key::credit_head())?.unwrap_or_default();
+        if run.phase() != CreditPhase::Done {
+            return Ok(true);
+        }
+        if day_of(now_ms.max(self.time_ms()?)) <= run.day + 1 {
+            return Ok(false);
+        }
+        // What was set aside goes back also when incentives have been switched off.
+        let is_on = self.settings()?.is_some_and(|set| set.incentives.is_some());
+        Ok(is_on || self.accounts()?.incentives_atomic > 0)
+    }
+}

@@ -1,0 +1,171 @@
+//! Where miners stand by their work of the last days, which the series keep anyway: alone, or with the
+//! other addresses of their account.
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger as row;
+use ruint::aliases::U256;
+
+use super::period::{Period, day_of, start_ms};
+use crate::arithmetic::WHOLE_BPS;
+use crate::command::{BonusRules, FeeTier};
+use crate::key;
+use crate::quota::DAY_MS;
+use crate::reader::{LedgerView, Result};
+use crate::series::step::{Owner, Step};
+use crate::series::view::SeriesQuery;
+
+/// Days over which the hashrate of a tier is averaged.
+pub const HASHRATE_DAYS: u64 = 30;
+/// Days among which the loyal ones are counted.
+pub const LOYALTY_DAYS: u64 = 90;
+
+/// What tiers ask about, at the end of a day.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Standing {
+    /// How many addresses are counted together.
+    pub addresses: u32,
+    /// Hashes per second, on average over [`HASHRATE_DAYS`].
+    pub hashrate: u64,
+    /// Days among [`LOYALTY_DAYS`] with work, and with at least half of that average.
+    pub loyal_days: u32,
+}
+
+impl Standing {
+    /// Whether it has all that a tier asks for.
+    pub fn reaches(self, tier: &FeeTier) -> bool {
+        self.hashrate >= tier.hashrate_min && self.loyal_days >= tier.days_min
+    }
+}
+
+/// What a bonus asks about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Progress {
+    /// The work of the period in expected hashes.
+    pub work: u128,
+    /// Its days with work, and with at least half of its average.
+    pub days: u32,
+}
+
+impl Progress {
+    /// Whether it has all that a bonus asks for.
+    pub fn reaches(self, rules: &BonusRules, pool_work: u128) -> bool {
+        self.work > 0 && self.work >= mark(rules, pool_work) && self.days >= rules.days_min
+    }
+}
+
+/// The least work that reaches the mark.
+pub(super) fn mark(rules: &BonusRules, pool_work: u128) -> u128 {
+    let scaled = U256::from(pool_work) * U256::from(rules.mark_bps);
+    scaled.div_ceil(U256::from(WHOLE_BPS)).saturating_to()
+}
+
+/// Work by day, of the days that have any. All of it is a part of the pool's, so no sum overflows.
+#[derive(Default)]
+pub(super) struct Days(BTreeMap<u64, u128>);
+
+impl Days {
+    pub(super) fn of<'m>(members: impl IntoIterator<Item = &'m Member>) -> Self {
+        let mut days = BTreeMap::new();
+        for (day, work) in members.into_iter().flat_map(|member| &member.days.0) {
+            *days.entry(*day).or_default() += work;
+        }
+        Self(days)
+    }
+
+    pub(super) fn work(&self, period: Period) -> u128 {
+        self.within(period).sum()
+    }
+
+    /// The day itself is part of the average: else an address that is kept warm would be loyal on the
+    /// first day of any hashrate.
+    pub(super) fn standing(&self, day: u64, addresses: usize) -> Standing {
+        let work = self.work(Period::ending(day, HASHRATE_DAYS));
+        let seconds = HASHRATE_DAYS * DAY_MS / 1_000;
+        Standing {
+            addresses: u32::try_from(addresses).unwrap_or(u32::MAX),
+            hashrate: u64::try_from(work / u128::from(seconds)).unwrap_or(u64::MAX),
+            loyal_days: self.full_days(Period::ending(day, LOYALTY_DAYS), work, HASHRATE_DAYS),
+        }
+    }
+
+    pub(super) fn progress(&self, period: Period) -> Progress {
+        let work = self.work(period);
+        let days = self.full_days(period, work, period.days());
+        Progress { work, days }
+    }
+
+    /// The days of a period with at least half of the average of `work` over `days`.
+    fn full_days(&self, period: Period, work: u128, days: u64) -> u32 {
+        let least = work.div_ceil(u128::from(2 * days));
+        let counts = self.within(period).map(|work| u32::from(work >= least));
+        counts.sum()
+    }
+
+    fn within(&self, period: Period) -> impl Iterator<Item = u128> {
+        let days = self.0.range(period.first_day..=period.last_day);
+        days.map(|(_, work)| *work)
+    }
+}
+
+/// One of the addresses that are counted together.
+pub(super) struct Member {
+    pub(super) address: String,
+    pub(super) miner: row::Miner,
+    pub(super) days: Days,
+}
+
+impl Member {
+    /// Whether its work counts for a bonus: not that of a held address, or of the pool's own.
+    pub(super) fn may_share(&self, pool_address: &str) -> bool {
+        self.miner.payable_from_atomic != crate::miners::NEVER && self.address != pool_address
+    }
+}
+
+impl LedgerView<'_> {
+    /// An address and the others that its account owns.
+    pub(super) fn party_addresses(&self, address: &str) -> Result<Vec<String>> {
+        let Some(user) = self.owning_user(address)? else {
+            return Ok(vec![address.to_owned()]);
+        };
+        let owned = user.addresses.into_iter().filter(|each| each.is_owned);
+        Ok(owned.map(|each| each.miner).collect())
+    }
+
+    /// The same with their work in a period.
+    pub(super) fn party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
+        let mut members = Vec::new();
+        for address in self.party_addresses(address)? {
+            if let Some(miner) = self.load(key::miner(&address))? {
+                let days = self.days(Owner::Miner(miner.number), miner.running.clone(), period)?;
+                members.push(Member {
+                    address,
+                    miner,
+                    days,
+                });
+            }
+        }
+        Ok(members)
+    }
+
+    pub(super) fn pool_work(&self, period: Period) -> Result<u128> {
+        let totals = self.load(key::totals())?.unwrap_or_default();
+        Ok(self.days(Owner::Pool, totals.running, period)?.work(period))
+    }
+
+    fn days(
+        &self,
+        owner: Owner<'_>,
+        running: Option<row::RunningSpan>,
+        period: Period,
+    ) -> Result<Days> {
+        let query = SeriesQuery {
+            step: Step::Day,
+            since_ms: start_ms(period.first_day),
+            before_ms: start_ms(period.last_day + 1),
+        };
+        let spans = self.series(owner, running, query)?.into_iter();
+        let days = spans.map(|span| (day_of(span.start_ms), span.work));
+        Ok(Days(days.filter(|(_, work)| *work > 0).collect()))
+    }
+}

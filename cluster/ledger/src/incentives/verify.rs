@@ -1,0 +1,131 @@
+//! What is set aside against its account, and credits and bonuses against their rules and the journal.
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger::block::End;
+use raftpool_proto::ledger::{self as row, EntryKind};
+
+use super::fees::open_fees;
+use crate::arithmetic::{basis_points, share_of};
+use crate::command::Account;
+use crate::invariant::amount;
+use crate::record::{count, wide};
+use crate::scan::Scan;
+use crate::{StateError, key};
+
+/// What miners got, by day and kind of entry.
+#[derive(Debug, Default, PartialEq)]
+struct Paid(BTreeMap<(u64, EntryKind), i128>);
+
+impl Paid {
+    fn add(&mut self, day: u64, kind: EntryKind, amount_atomic: impl Into<i128>) {
+        let amount_atomic = amount_atomic.into();
+        if amount_atomic != 0 {
+            *self.0.entry((day, kind)).or_default() += amount_atomic;
+        }
+    }
+}
+
+pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
+    let mut due = 0;
+    scan.each(key::commissions_due(), |_, commission| {
+        due += i128::from(commission.amount_atomic);
+        Ok(())
+    })?;
+    let (kept, found) = (amount(accounts, Account::Incentives), set_aside(scan)?);
+    scan.check_equal("L13", || "what is set aside".into(), kept, found + due);
+
+    let (mut booked, mut paid) = (Paid::default(), Paid::default());
+    scan.each(key::journal_entries_from(0), |_, entry| {
+        let amount = entry.amounts.get(&Account::Mature.into());
+        if let Some(amount) = amount.filter(|_| entry.day > 0) {
+            booked.add(entry.day, entry.kind(), *amount);
+        }
+        Ok(())
+    })?;
+    check_credits(scan, due, &mut paid)?;
+    check_bonuses(scan, &mut paid)?;
+    scan.check_equal("L14", || "credits by day".into(), booked, paid);
+    check_referrers(scan)
+}
+
+fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
+    let mut sum = 0;
+    scan.each(key::miners_after(None), |_, miner| {
+        let amounts = open_fees(&miner).flat_map(|fees| fees.set_aside_atomic.values());
+        sum += amounts.copied().map(i128::from).sum::<i128>();
+        Ok(())
+    })?;
+    scan.each(key::blocks_below(None), |_, block| {
+        if let Some(End::Settled(settled)) = block.end {
+            sum += i128::from(settled.unassigned_fee_atomic);
+        }
+        Ok(())
+    })?;
+    Ok(sum)
+}
+
+fn check_credits(scan: &mut Scan<'_>, due: i128, paid: &mut Paid) -> Result<(), StateError> {
+    let (mut unpaid, mut wrong) = (0, 0_u64);
+    scan.each(key::credits(), |_, credit| {
+        let (day, most) = (credit.day, credit.set_aside_atomic);
+        paid.add(day, EntryKind::RebatesPaid, credit.rebate_atomic);
+        paid.add(day, EntryKind::CommissionsPaid, credit.commission_atomic);
+        unpaid += i128::from(credit.to_referrer_atomic) - i128::from(credit.commission_atomic);
+        let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(most);
+        let passed_on = u128::from(credit.to_referrer_atomic) + u128::from(credit.to_pot_atomic);
+        let is_covered = passed_on <= u128::from(most - rebate) && most <= credit.fee_atomic;
+        wrong += u64::from(credit.rebate_atomic != rebate || !is_covered);
+        Ok(())
+    })?;
+    scan.check_equal("L14", || "commissions that are due".into(), due, unpaid);
+    scan.check_equal("L14", || "credits against their rule".into(), 0, wrong);
+    Ok(())
+}
+
+fn check_bonuses(scan: &mut Scan<'_>, paid: &mut Paid) -> Result<(), StateError> {
+    let mut bonuses = Vec::from_iter(scan.load(key::credit_head())?.bonus);
+    scan.each(key::bonuses_below(None), |_, bonus| {
+        bonuses.push(bonus);
+        Ok(())
+    })?;
+    let mut parts = 0;
+    for bonus in bonuses {
+        let (day, shared_work) = (bonus.last_day, wide(&bonus.shared_work)?);
+        let (mut addresses, mut work, mut amount) = (0, 0_u128, 0);
+        scan.each(key::bonus_parts_after(day, None), |_, part| {
+            addresses += 1;
+            work = work.saturating_add(wide(&part.work)?);
+            paid.add(day, EntryKind::BonusPaid, part.amount_atomic);
+            if part.amount_atomic > 0 {
+                amount += u128::from(share_of(bonus.pot_atomic, wide(&part.work)?, shared_work));
+            }
+            Ok(())
+        })?;
+        let kept = (bonus.addresses, shared_work, bonus.paid_atomic.into());
+        let what = || format!("addresses, work and amount of the bonus of day {day}");
+        scan.check_equal("L14", what, kept, (addresses, work, amount));
+        parts += addresses;
+    }
+    let found = count(scan.state, key::bonus_parts())?;
+    scan.check_equal("L10", || "parts of bonuses".into(), parts, found);
+    Ok(())
+}
+
+fn check_referrers(scan: &mut Scan<'_>) -> Result<(), StateError> {
+    let (mut codes, mut wrong) = (Vec::new(), Vec::new());
+    scan.each(key::referrers(), |key, referrer| {
+        let user_id = key::number_after_kind(key).unwrap_or_default();
+        codes.push((key::referral_code(&referrer.code), user_id));
+        let mut earned = 0;
+        scan.each(key::commissions_below(user_id, None), |_, commission| {
+            earned += u128::from(commission.amount_atomic);
+            Ok(())
+        })?;
+        wrong.extend((earned != u128::from(referrer.earned_atomic)).then_some(user_id));
+        Ok(())
+    })?;
+    let what = || "users whose commissions do not add up".into();
+    scan.check_equal("L10", what, Vec::new(), wrong);
+    scan.check_indexes([key::referral_codes()], codes)
+}
