@@ -62,6 +62,8 @@ pub struct Forecast {
     /// The fees of blocks by scheme, and what PPS and FPPS paid.
     block_fees_atomic: BTreeMap<Scheme, u64>,
     paid_atomic: u64,
+    /// The scheme of the newest block of each who found one.
+    finders: BTreeMap<String, Scheme>,
     work: BTreeMap<Scheme, Weighed>,
 }
 
@@ -95,6 +97,7 @@ impl Forecast {
             counted: BTreeSet::new(),
             block_fees_atomic: BTreeMap::new(),
             paid_atomic: 0,
+            finders: BTreeMap::new(),
             work: BTreeMap::new(),
         }
     }
@@ -147,6 +150,7 @@ impl Forecast {
                 if let Some(End::Settled(settled)) = &block.end {
                     let fees_atomic = self.block_fees_atomic.entry(block.scheme()).or_default();
                     *fees_atomic += settled.fee_atomic;
+                    self.finders.insert(block.miner.clone(), block.scheme());
                 }
             }
             _ => {}
@@ -171,7 +175,8 @@ impl Forecast {
             }
             let referral = view.earning_referral(&member.address, number)?;
             let referred = referral.map(|(referral, _)| referral.first_day..=referral.last_day);
-            let scheme = scheme_of(view, in_force, &member.address)?;
+            let found_by = self.finders.get(&member.address).copied();
+            let scheme = scheme_of(view, in_force, &member.address, found_by)?;
             let sums = self.work.entry(scheme).or_default();
             let rebated_before = sums.rebated;
             for (day, standing) in &standings {
@@ -215,12 +220,18 @@ impl Forecast {
 }
 
 /// The scheme by which a miner was paid last. The journal does not tell PPS from FPPS: there, and
-/// where nothing was paid, the miner's preference and the pool's default decide.
-fn scheme_of(view: &LedgerView<'_>, in_force: &Settings, address: &str) -> Result<Scheme> {
+/// where nothing was paid, its newest block, its preference and the pool's default decide.
+fn scheme_of(
+    view: &LedgerView<'_>,
+    in_force: &Settings,
+    address: &str,
+    found_by: Option<Scheme>,
+) -> Result<Scheme> {
     let preferred = view.load(key::preferences(address))?.unwrap_or_default();
     let usual = in_force.default_scheme();
     let likely = [preferred.scheme(), usual, Scheme::Fpps, Scheme::Pps];
-    let mut likely = likely.into_iter().filter(|it| is_offered(in_force, *it));
+    let offered = likely.into_iter().filter(|it| is_offered(in_force, *it));
+    let mut likely = found_by.into_iter().chain(offered);
     for (entry, _) in view.statement(address, None, LINES_LOOKED_AT)? {
         if let Some(number) = entry.block_number {
             return Ok(view.load(key::block(number))?.unwrap_or_default().scheme());

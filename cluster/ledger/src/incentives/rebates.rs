@@ -1,11 +1,11 @@
 //! What a day's fees of a miner come to: its rebate, the parts of referrer and pot, and the pool's rest.
 
-use raftpool_proto::ledger::{Credit, Fees};
+use raftpool_proto::ledger::{Credit, CreditHead, Fees};
 
 use super::rules::{pot_bps, rebate_bps};
 use super::standing::{Days, Member};
 use super::{fees, referrals};
-use crate::arithmetic::{basis_points, share_of};
+use crate::arithmetic::{add, basis_points, share_of};
 use crate::command::{Account, Incentives};
 use crate::draft::Draft;
 use crate::key;
@@ -17,9 +17,10 @@ use crate::stop::Stop;
 pub(super) fn pay(
     books: &mut Draft<'_>,
     rules: &Incentives,
-    day: u64,
+    run: &mut CreditHead,
     party: &[Member],
 ) -> Result<(), Stop> {
+    let day = run.day;
     let standing = Days::of(party).standing(day, party.len());
     for Member { address, .. } in party {
         let mut open = books.open_miner(address)?;
@@ -36,7 +37,7 @@ pub(super) fn pay(
                 ..Credit::default()
             };
             let left_atomic = share_out(books, rules, &mut open, &mut credit)?;
-            give_back(books, &fees, left_atomic)?;
+            note_rest(run, &fees, left_atomic)?;
             books.put(key::credit(open.miner.number, day), &credit);
         }
         books.close_miner(open)?;
@@ -67,15 +68,24 @@ fn share_out(
     Ok(left - credit.to_pot_atomic)
 }
 
-/// Returns an amount to the accounts that set it aside, in proportion; the last gets the remainder.
-fn give_back(books: &mut Draft<'_>, fees: &Fees, mut left_atomic: u64) -> Result<(), Stop> {
+/// Notes a rest for the accounts that set it aside, in proportion; the last gets the remainder.
+fn note_rest(run: &mut CreditHead, fees: &Fees, mut left_atomic: u64) -> Result<(), Stop> {
     let mut whole: u64 = fees.set_aside_atomic.values().sum();
     for (account, part) in &fees.set_aside_atomic {
-        let account = Account::try_from(*account).map_err(|_| damaged("account of a fee"))?;
         let back_atomic = share_of(left_atomic, (*part).into(), whole.into());
-        books.transfer(Account::Incentives, account, back_atomic)?;
+        let rest_atomic = run.rest_atomic.entry(*account).or_default();
+        *rest_atomic = add(*rest_atomic, back_atomic, "rest of a run")?;
         left_atomic -= back_atomic;
         whole -= part;
+    }
+    Ok(())
+}
+
+/// Gives the pool what the run has left of all that was set aside.
+pub(super) fn return_rest(books: &mut Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
+    for (account, rest_atomic) in std::mem::take(&mut run.rest_atomic) {
+        let account = Account::try_from(account).map_err(|_| damaged("account of a fee"))?;
+        books.transfer(Account::Incentives, account, rest_atomic)?;
     }
     Ok(())
 }

@@ -41,7 +41,11 @@ pub(crate) fn step(
         }
         CreditPhase::Commissions => {
             books.begin_entry(EntryKind::CommissionsPaid, day, "");
-            referrals::pay_some(books, MINERS_PER_STEP)?.then_some(match run.bonus {
+            let is_last = referrals::pay_some(books, MINERS_PER_STEP)?;
+            if is_last {
+                rebates::return_rest(books, &mut run)?;
+            }
+            is_last.then_some(match run.bonus {
                 Some(_) => CreditPhase::Bonus,
                 None => CreditPhase::Done,
             })
@@ -72,9 +76,9 @@ fn count_some(
         run.last_miner += 1;
         let address = books.view().address_of(run.last_miner)?;
         let miner = books.get_or_default(&key::miner(&address))?;
-        let bonus = run.bonus.as_mut();
+        let bonus = run.bonus.as_ref();
         let last_day = day_of(miner.last_share_ms);
-        let may_share = bonus.as_ref().is_some_and(|due| last_day >= due.first_day);
+        let may_share = bonus.is_some_and(|due| last_day >= due.first_day);
         if miner.counted_day == day || !(may_share || fees::are_due(&miner, day)) {
             seen += 1;
             continue;
@@ -84,8 +88,8 @@ fn count_some(
         seen += party.len();
         // An address that moves to another account during the run lends its work to one of them only.
         party.retain(|member| member.miner.counted_day != day);
-        rebates::pay(books, &rules, day, &party)?;
-        if let Some(bonus) = bonus {
+        rebates::pay(books, &rules, run, &party)?;
+        if let Some(bonus) = &mut run.bonus {
             bonus::enter(books, bonus, &party, &settings.pool_address)?;
         }
     }

@@ -50,7 +50,8 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
 }
 
 fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
-    let mut sum = 0;
+    let rests = scan.load(key::credit_head())?.rest_atomic.into_values();
+    let mut sum: i128 = rests.map(i128::from).sum();
     scan.each(key::miners_after(None), |_, miner| {
         let amounts = open_fees(&miner).flat_map(|fees| fees.set_aside_atomic.values());
         sum += amounts.copied().map(i128::from).sum::<i128>();
