@@ -11,6 +11,7 @@ use std::time::Duration;
 use anyhow::Context;
 use raftpool_api::ProblemBody;
 use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
+use raftpool_api::dto::settings::ALL_SETTINGS;
 use raftpool_api::paths::{self, Get, Post};
 use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
@@ -238,6 +239,7 @@ impl AdminClient {
 
     /// The beginning of an answer, unless the node refuses.
     async fn send(&self, request: RequestBuilder) -> Result<Response, Missing> {
+        let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
         let answer = request.send().await.map_err(|error| self.missing(error))?;
         if answer.status().is_success() {
             return Ok(answer);

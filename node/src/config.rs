@@ -58,7 +58,6 @@ pub use sections::{
     DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
     WalletSection,
 };
-pub use settings::SettingsSection;
 pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
 
 /// The commented example as it is written; [`example`] has the keys that it does not explain as well.

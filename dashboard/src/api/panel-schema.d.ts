@@ -1645,76 +1645,12 @@ export interface components {
       /** @description What came of looking at it. */
       reason: string;
     };
-    /** @description The pool's settings: the whole set. */
+    /**
+     * @description The keys and values of the configuration's `[settings]`, with `network` and `pool_address`; amounts
+     *     are decimal text.
+     */
     AdminSettings: {
-      /** @description Scheme of a miner who does not choose. */
-      default_scheme: components["schemas"]["SchemeName"];
-      /**
-       * Format: int32
-       * @description The part of the pool's fees that goes to the donations.
-       */
-      donation_bps: number;
-      /**
-       * Format: int32
-       * @description Fee of FPPS.
-       */
-      fpps_fee_bps: number;
-      /** @description Name of the chain's network; cannot be changed. */
-      network: string;
-      /** @description Who bears the network fee of payouts. */
-      network_fee_payer?: components["schemas"]["FeePayer"];
-      /** @description A payout that takes more waits for an approval; null: none does. */
-      payout_approval_above_atomic?: null | components["schemas"]["Decimal"];
-      /** @description Most that a day's payouts take from balances; "0": no limit. */
-      payout_daily_limit_atomic?: components["schemas"]["Decimal"];
-      /**
-       * Format: uint64
-       * @description Earliest time between two payouts.
-       */
-      payout_interval_ms: number;
-      /**
-       * Format: int32
-       * @description Most payees of one transaction.
-       */
-      payout_payees_max: number;
-      /** @description Smallest balance that is paid out. */
-      payout_threshold_atomic: components["schemas"]["Decimal"];
-      /** @description Whether a payout that waits for an approval needs those of two operators; absent: no. */
-      payout_two_approvals?: boolean | null;
-      /** @description The address blocks pay to; cannot be changed. */
-      pool_address: string;
-      /**
-       * Format: int32
-       * @description Fee of PPLNS.
-       */
-      pplns_fee_bps: number;
-      /**
-       * Format: int32
-       * @description Window of PPLNS, in thousandths of a block's expected work.
-       */
-      pplns_window_milli: number;
-      /**
-       * Format: int32
-       * @description Fee of PPS.
-       */
-      pps_fee_bps: number;
-      /** @description Who may make an account; absent: "open". */
-      registration?: null | components["schemas"]["RegistrationName"];
-      /** @description Below it new work of PPS and FPPS is booked under PPLNS. */
-      reserve_floor_atomic: components["schemas"]["Decimal"];
-      /**
-       * Format: int32
-       * @description Probability that the reserve of PPS and FPPS is ever used up, for which the required
-       *     reserve is computed, in millionths.
-       */
-      reserve_ruin_per_million: number;
-      /** @description Schemes a miner may choose. */
-      schemes: components["schemas"]["SchemeName"][];
-      /**
-       * Format: int32
-       * @description Fee of solo mining.
-       */
-      solo_fee_bps: number;
+      [key: string]: unknown;
     };
     /** @description Who let a payout be signed. */
     Approval: {
@@ -2083,11 +2019,6 @@ export interface components {
       /** @description Its name in snake case. */
       kind: string;
     };
-    /**
-     * @description Who bears the network fee of payouts.
-     * @enum {string}
-     */
-    FeePayer: "miners" | "pool";
     /** @description The metrics of a node that health is judged by; null where the node has no such thing. */
     Gauges: {
       /**
@@ -2194,6 +2125,44 @@ export interface components {
     };
     /** @description The answer of `GET /admin/v1/holds`. */
     Holds: components["schemas"]["Source"] & components["schemas"]["Page_Hold"];
+    /** @description How a setting is entered. Choices are values with their labels. */
+    Input:
+      | {
+          /** @enum {string} */
+          kind: "number";
+          /**
+           * Format: int32
+           * @description Typed with so many decimals, and held without the point.
+           */
+          of: number;
+        }
+      | {
+          /** @enum {string} */
+          kind: "amount";
+        }
+      | {
+          /** @enum {string} */
+          kind: "amount_or_none";
+        }
+      | {
+          /** @enum {string} */
+          kind: "switch";
+          of: [string, string][];
+        }
+      | {
+          /** @enum {string} */
+          kind: "one_of";
+          of: [string, string][];
+        }
+      | {
+          /** @enum {string} */
+          kind: "some_of";
+          of: [string, string][];
+        }
+      | {
+          /** @enum {string} */
+          kind: "fixed";
+        };
     /** @description A miner with a balance who would not be paid. */
     LeftOut: {
       /** @description Who. */
@@ -2348,6 +2317,8 @@ export interface components {
       now_ms: number;
       /** @description Its role. */
       role: components["schemas"]["OperatorRoleName"];
+      /** @description The form of the settings that this node knows. */
+      setting_fields: components["schemas"]["SettingField"][];
     };
     /**
      * @description What an operator may do; each role may what those before it may.
@@ -2549,11 +2520,6 @@ export interface components {
       /** @description Where it stands; null when that was not said. */
       region: string | null;
     };
-    /**
-     * @description Who may make an account: everybody, whom an operator approves, or nobody.
-     * @enum {string}
-     */
-    RegistrationName: "open" | "approved" | "closed";
     /** @description The body of `POST /admin/v1/payouts/release`. */
     ReleaseRequest: {
       /**
@@ -2644,6 +2610,14 @@ export interface components {
      * @enum {string}
      */
     SchemeName: "pplns" | "pps" | "fpps" | "solo";
+    /** @description A setting in the panel's form. */
+    SettingField: {
+      group: string;
+      hint: string;
+      input: components["schemas"]["Input"];
+      key: string;
+      label: string;
+    };
     /** @description The answer of `GET /admin/v1/settings`. */
     SettingsInForce: components["schemas"]["Source"] & {
       /** @description The settings in force; null until the pool is set up. */
@@ -2655,7 +2629,7 @@ export interface components {
       reason: string;
       /** @description The settings that whoever asks believes in force; when given and wrong, nothing changes. */
       replaces?: null | components["schemas"]["AdminSettings"];
-      /** @description The settings as they shall be. */
+      /** @description The settings as they shall be; one that came after 0.1.0 stays as it is when it is left out. */
       settings: components["schemas"]["AdminSettings"];
     };
     /**

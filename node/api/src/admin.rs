@@ -19,6 +19,7 @@ mod miners;
 mod payouts;
 mod reconcile;
 mod routes;
+mod settings;
 mod socket;
 mod strays;
 mod tokens;

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raftpool_api::dto::settings::SettingsSection;
 use raftpool_chain::{ChainError, DaemonClient, Network, PeersNeeded, WalletClient};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,7 +18,6 @@ use super::forms;
 use super::health::HealthSection;
 use super::notices::NoticesSection;
 use super::public::PublicSection;
-use super::settings::SettingsSection;
 use super::stratum::StratumSection;
 use super::text::decode;
 
@@ -319,7 +319,7 @@ impl RawConfig {
         if let Some(backup) = &self.backup {
             backup.check()?;
         }
-        self.settings.to_ledger(self).map(drop)
+        self.ledger_settings().map(drop)
     }
 
     /// Asks those who will use the URLs; nobody is called.

@@ -168,7 +168,7 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
             "encryption = \"ssl\"",
             "expected one of `plain`, `tls`, `both`",
         ),
-        ("default_scheme = \"prop\"", "scheme `prop` is unknown"),
+        ("default_scheme = \"prop\"", "\"prop\" is unknown"),
         (
             "starting_difficulty = 1",
             "must lie between minimum_difficulty (1000)",

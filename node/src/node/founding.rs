@@ -99,7 +99,7 @@ pub(super) async fn wait_for_settings(
 
 /// Refuses a configuration that is for another pool.
 fn check_settings(config: &Config, stored: &Settings) -> anyhow::Result<()> {
-    let configured = config.raw.settings.to_ledger(&config.raw)?;
+    let configured = config.raw.ledger_settings()?;
     let advice = "use another data_directory for another pool, or correct the configuration";
     let fixed = [
         ("pool.network", &configured.network, &stored.network),
@@ -141,7 +141,7 @@ async fn begin_with_newest_version(raft: &RaftNode) {
 
 /// Proposes the configured settings as the pool's first ones.
 async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::Result<()> {
-    let settings = config.raw.settings.to_ledger(&config.raw)?;
+    let settings = config.raw.ledger_settings()?;
     let node_id = config.raw.node.id;
     let change = ChangeSettings {
         settings: Some(settings),

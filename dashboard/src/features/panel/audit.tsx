@@ -69,7 +69,7 @@ function SettingsChange({ index, after }: { index: number; after: PoolSettings }
   const earlier = useList(
     "/changes",
     { search: "settings_changed", before: index, limit: 5 },
-    (page) => page.items.flatMap((row) => row.settings ?? []),
+    (page) => page.items.flatMap((row) => (row.settings ? [row.settings] : [])),
   );
   return (
     <Loaded query={earlier} skeleton={<RowsSkeleton rows={2} />}>

@@ -1,18 +1,22 @@
 import { expect, test } from "vitest";
-import { edited, FIELDS, type PoolSettings } from "./setting-fields";
+import { edited, type Field } from "./setting-fields";
 import { scaled, unscaled } from "./units";
 
-test.each([
-  ["pplns_fee_bps", " 1,15 %", 115],
-  ["pplns_window_milli", "2.5", 2_500],
-  ["reserve_ruin_per_million", "0.1", 1_000],
-  ["payout_interval_ms", "3 600", 3_600_000],
-  ["payout_threshold_atomic", "184,467,440.00000001 xel", "18446744000000001"],
-  ["payout_approval_above_atomic", " ", null],
-  ["payout_approval_above_atomic", "0", "0"],
-  ["payout_two_approvals", "false", false],
-] as const)("%s typed as %j is %j", (key, text, value) => {
-  expect(FIELDS[key].value(text)).toBe(value);
+const number = (of: number) => ({ kind: "number", of }) as const;
+const typed = (input: Field["input"], text: string) =>
+  edited([{ key: "it", label: "It", input }], { it: 50, unknown: 7 }, { it: text });
+
+test.each<[Field["input"], string, unknown]>([
+  [number(2), " 1,15 %", 115],
+  [number(3), "2.5", 2_500],
+  [number(4), "0.1", 1_000],
+  [number(3), "3 600", 3_600_000],
+  [{ kind: "amount" }, "184,467,440.00000001 xel", "18446744000000001"],
+  [{ kind: "amount_or_none" }, " ", null],
+  [{ kind: "amount_or_none" }, "0", "0"],
+  [{ kind: "switch", of: [] }, "false", false],
+])("%j typed as %j is %j, and unknown settings are sent back", (input, text, it) => {
+  expect(typed(input, text)).toEqual({ after: { it, unknown: 7 }, errors: {} });
 });
 
 test("what is shown is read back as the same number", () => {
@@ -23,16 +27,15 @@ test("what is shown is read back as the same number", () => {
   }
 });
 
-test("what would be rounded or guessed is refused, and unknown settings are sent back", () => {
-  const before = { solo_fee_bps: 50, moon_fee_bps: 7 } as unknown as PoolSettings;
-  const typed = {
-    solo_fee_bps: "0.0051",
-    pps_fee_bps: "-1",
-    payout_threshold_atomic: "1,000",
-    payout_interval_ms: "9".repeat(16),
-    payout_daily_limit_atomic: "",
-  };
-  const { after, errors } = edited(before, typed);
-  expect(Object.keys(errors).sort()).toEqual(Object.keys(typed).sort());
-  expect(after).toEqual(before);
+test.each<[Field["input"], string]>([
+  [number(2), "0.0051"],
+  [number(2), "-1"],
+  [number(3), "9".repeat(16)],
+  [{ kind: "amount" }, "1,000"],
+  [{ kind: "amount" }, ""],
+])("%j typed as %j would be rounded or guessed, and is refused", (input, text) => {
+  expect(typed(input, text)).toMatchObject({
+    after: { it: 50 },
+    errors: { it: expect.any(String) },
+  });
 });

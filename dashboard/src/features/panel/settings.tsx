@@ -8,19 +8,21 @@ import { Button } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { ChangeButton, useMay } from "./change";
+import { ChangeButton, useMay, useOperator } from "./change";
 import { Fact, Options } from "./parts";
 import {
+  choicesOf,
   differing,
   edited,
-  FIELDS,
-  KEYS,
-  type Key,
+  type Field,
   type PoolSettings,
   shown,
   type Typed,
+  textOf,
 } from "./setting-fields";
 import { Table } from "./table";
+
+const useFields = () => useOperator().setting_fields;
 
 export function Settings() {
   return (
@@ -39,18 +41,18 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
   return (
     <div className="-mx-5">
       <Table
-        rows={differing(before, after)}
+        rows={differing(useFields(), before, after)}
         empty={words.changed(0)}
-        keyOf={String}
+        keyOf={(field) => field.key}
         columns={[
-          { name: words.setting, cell: (key) => words.names[key] },
+          { name: words.setting, cell: (field) => field.label },
           {
             name: words.before,
-            cell: (key) => <span className="text-muted">{shown(before, key)}</span>,
+            cell: (field) => <span className="text-muted">{shown(field, before)}</span>,
           },
           {
             name: words.after,
-            cell: (key) => <b className="font-semibold">{shown(after, key)}</b>,
+            cell: (field) => <b className="font-semibold">{shown(field, after)}</b>,
           },
         ]}
       />
@@ -58,12 +60,13 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
   );
 }
 
-export function Values({ settings, keys = KEYS }: { settings: PoolSettings; keys?: Key[] }) {
+export function Values({ settings, fields }: { settings: PoolSettings; fields?: Field[] }) {
+  const all = useFields();
   return (
     <dl>
-      {keys.map((key) => (
-        <Fact key={key} name={words.names[key]}>
-          {shown(settings, key)}
+      {(fields ?? all).map((field) => (
+        <Fact key={field.key} name={field.label}>
+          {shown(field, settings)}
         </Fact>
       ))}
     </dl>
@@ -76,27 +79,30 @@ function Editor({ inForce }: { inForce: PoolSettings }) {
   const mayChange = useMay("/settings");
   const [draft, setDraft] = useState<Draft | null>(null);
   const { before, typed }: Draft = draft ?? { before: inForce, typed: {} };
-  const { errors } = edited(before, typed);
+  const all = useFields();
+  const { errors } = edited(all, before, typed);
   return (
     <>
-      {Object.entries(words.groups).map(([group, title]) => {
-        const keys = KEYS.filter((key) => FIELDS[key].group === group);
+      {[...new Set(all.map((field) => field.group))].map((group) => {
+        const fields = all.filter((field) => field.group === group);
         return (
-          <Panel key={group} title={title}>
-            {mayChange && group !== "fixed" ? (
+          <Panel key={group} title={group}>
+            {mayChange && fields[0]?.input.kind !== "fixed" ? (
               <div className="grid gap-4 sm:grid-cols-2 md:grid-cols-3">
-                {keys.map((key) => (
-                  <Field
-                    key={key}
-                    name={key}
-                    text={typed[key] ?? FIELDS[key].text(before[key])}
-                    error={errors[key]}
-                    onChange={(text) => setDraft({ before, typed: { ...typed, [key]: text } })}
+                {fields.map((field) => (
+                  <Input
+                    key={field.key}
+                    field={field}
+                    text={typed[field.key] ?? textOf(field, before)}
+                    error={errors[field.key]}
+                    onChange={(text) =>
+                      setDraft({ before, typed: { ...typed, [field.key]: text } })
+                    }
                   />
                 ))}
               </div>
             ) : (
-              <Values settings={inForce} keys={keys} />
+              <Values settings={inForce} fields={fields} />
             )}
           </Panel>
         );
@@ -112,10 +118,11 @@ function Review({
   inForce,
   onEnd,
 }: Draft & { inForce: PoolSettings; onEnd: () => void }) {
-  const { after, errors } = edited(before, typed);
-  const changes = differing(before, after).length;
+  const fields = useFields();
+  const { after, errors } = edited(fields, before, typed);
+  const changes = differing(fields, before, after).length;
   const obstacle =
-    (differing(before, inForce).length > 0 && words.overtaken) ||
+    (differing(fields, before, inForce).length > 0 && words.overtaken) ||
     (Object.keys(errors).length > 0 && words.mend);
   return (
     <div className="panel sticky bottom-3 flex items-center gap-2 border-line-strong px-4 py-2.5 shadow-lg">
@@ -138,33 +145,38 @@ function Review({
   );
 }
 
-function Field({
-  name,
+function Input({
+  field,
   text,
   error,
   onChange,
 }: {
-  name: Key;
+  field: Field;
   text: string;
   error: string | undefined;
   onChange: (text: string) => void;
 }) {
-  const { choices } = FIELDS[name];
-  const label = words.names[name];
+  const choices = choicesOf(field);
+  const { label, hint } = field;
   if (!choices)
     return (
       <TextField
         label={label}
-        hint={words.hints[name]}
+        hint={hint}
         error={error}
         inputMode="decimal"
         value={text}
         onChange={(event) => onChange(event.target.value)}
       />
     );
-  if (name !== "schemes")
+  if (field.input.kind !== "some_of")
     return (
-      <SelectField label={label} value={text} onChange={(event) => onChange(event.target.value)}>
+      <SelectField
+        label={label}
+        hint={hint}
+        value={text}
+        onChange={(event) => onChange(event.target.value)}
+      >
         <Options names={choices} />
       </SelectField>
     );

@@ -7,17 +7,16 @@ use axum::http::{Method, Uri};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ChangeSettings, PausePayouts, ReleasePayout, Settings};
+use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 
 use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
+use super::settings::{self, Client};
 use super::{
     backups, bans, books, drain, members, miners, payouts, reconcile, strays, tokens, users,
 };
 use crate::dto::PageBack;
-use crate::dto::admin::{
-    AdminSettings, Changed, PauseRequest, ReleaseRequest, SettingsInForce, SettingsRequest, Status,
-};
+use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::names::ChangeKind;
@@ -50,7 +49,10 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::PAUSE.path(), post(pause))
         .route(paths::RESUME.path(), post(resume))
         .route(paths::RELEASE.path(), post(release))
-        .route(paths::SETTINGS.path(), get(settings).post(change_settings))
+        .route(
+            paths::SETTINGS.path(),
+            get(settings::show).post(settings::change),
+        )
         .route(paths::EXPORT.path(), get(books::export_all))
         .route(paths::VERIFY.path(), get(books::verify_all))
         .route(paths::ACCOUNTS.path(), get(books::accounts))
@@ -73,7 +75,7 @@ pub(crate) fn resources() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/status`
-async fn status(State(admin): State<Admin>, asked: Asked) -> Answer<At<Status>> {
+async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Answer<At<Status>> {
     let source = admin.source().await;
     let nonce = admin.payouts.nonce();
     // Only who leads knows why a payout does not move.
@@ -84,7 +86,12 @@ async fn status(State(admin): State<Admin>, asked: Asked) -> Answer<At<Status>> 
     admin
         .reader
         .read(asked.min_index, move |view| {
-            Status::read(view, source, nonce, leader)
+            let mut status = Status::read(view, source, nonce, leader)?;
+            client.spare(&mut status.settings);
+            for change in &mut status.changes {
+                client.spare(&mut change.settings);
+            }
+            Ok(status)
         })
         .await
 }
@@ -106,6 +113,7 @@ takes! {
 /// Everything that was changed by hand, newest first; a change of settings with the whole set.
 async fn changes(
     State(admin): State<Admin>,
+    client: Client,
     asked: Asked<ChangesPage>,
 ) -> Answer<At<PageBack<ChangeByHand>>> {
     let ChangesPage {
@@ -119,21 +127,12 @@ async fn changes(
         .read(asked.min_index, move |view| {
             let read = |before, limit| view.audits(before, limit);
             PageBack::some(before, limit, CHANGES_LOOKED_AT_MAX, read, |audit| {
-                let change = ChangeByHand::read(view, audit)?;
+                let mut change = ChangeByHand::read(view, audit)?;
+                client.spare(&mut change.settings);
                 Ok(change.has_words(&search).then_some(change))
             })
         })
         .await
-}
-
-/// `GET /admin/v1/settings`
-async fn settings(State(admin): State<Admin>, asked: Asked) -> Answer<At<SettingsInForce>> {
-    let source = admin.source().await;
-    let in_force = admin.settings(asked.min_index).await?;
-    Ok(in_force.map(|settings| SettingsInForce {
-        source,
-        settings: settings.map(AdminSettings::from),
-    }))
 }
 
 /// `POST /admin/v1/payouts/pause`
@@ -208,39 +207,6 @@ async fn release(
     })
 }
 
-/// `POST /admin/v1/settings`
-async fn change_settings(
-    State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: Given<SettingsRequest>,
-) -> Answer<Changed> {
-    let request: SettingsRequest = of_body(body)?;
-    let mut author = Author::new(request.author, &request.reason, peer)?;
-    let _turn = admin.turn().await?;
-    admin.catch_up().await?;
-    let At { index, value, .. } = admin.settings(None).await?;
-    let in_force = value.clone().map(AdminSettings::from);
-    let whole = |set: &AdminSettings, other: Option<&AdminSettings>| {
-        to_ledger(set.clone().keeping(other, in_force.as_ref()))
-    };
-    let wanted = whole(&request.settings, request.replaces.as_ref())?;
-    if let Some(believed) = &request.replaces
-        && Some(whole(believed, Some(&request.settings))?) != value
-    {
-        let detail = "somebody else has changed the settings since they were looked at; \
-                      nothing has changed: look again";
-        return Err(Problem::new(problem::OVERTAKEN, detail).at(index));
-    }
-    author.seen = value;
-    let body = Body::ChangeSettings(ChangeSettings {
-        settings: Some(wanted),
-        reason: request.reason,
-    });
-    admin
-        .propose(&author, ChangeKind::SettingsChanged, body)
-        .await
-}
-
 /// Everything that has no resource.
 async fn unknown_path(uri: Uri) -> Problem {
     let path = shorten(uri.path());
@@ -255,8 +221,4 @@ pub(crate) async fn wrong_method(method: Method, uri: Uri) -> Problem {
         problem::WRONG_METHOD,
         format!("{method} is not served at {path}"),
     )
-}
-
-fn to_ledger(settings: AdminSettings) -> Answer<Settings> {
-    Settings::try_from(settings).map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))
 }

@@ -137,7 +137,7 @@ pub struct SettingsRequest {
     pub author: String,
     /// Why.
     pub reason: String,
-    /// The settings as they shall be.
+    /// The settings as they shall be; one that came after 0.1.0 stays as it is when it is left out.
     pub settings: AdminSettings,
     /// The settings that whoever asks believes in force; when given and wrong, nothing changes.
     #[serde(default)]

@@ -9,10 +9,11 @@ use super::admin::Source;
 use super::cluster::ClusterStatus;
 use super::names::OperatorRoleName;
 use super::node::Daemon;
+use super::settings::SettingField;
 use super::{Decimal, Page};
 
 /// The answer of `GET /admin/v1/operator`: who is logged in to the panel.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Serialize, ToSchema)]
 pub struct Operator {
     /// The account's name, which is the author of its changes.
     pub name: String,
@@ -22,6 +23,8 @@ pub struct Operator {
     pub has_second_factor: bool,
     /// The paths that the role may post to.
     pub may_post: Vec<String>,
+    /// The form of the settings that this node knows.
+    pub setting_fields: Vec<SettingField>,
     /// The clock of the node that answers.
     pub now_ms: u64,
 }

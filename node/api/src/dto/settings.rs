@@ -1,336 +1,177 @@
-//! The pool's settings as operators list, change and look back at them: one type, whose fields stand in
-//! one table.
-//!
-//! They have the keys and values of the configuration's `[settings]` section, except that amounts are
-//! decimal text, as everywhere.
-//!
-//! What may surprise: the command line of the release before accounts refuses settings that it does not
-//! know, and sends a whole set without them. So newer ones are left out while they have their default,
-//! and stay as they are unless a request shows that its sender knows them.
+//! The pool's settings as they travel between a node and its operators: by key, so that a program passes
+//! on those that only a newer one knows. `table` says which there are.
+
+mod table;
+mod values;
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, Settings};
-use raftpool_ledger::settings::{offer, offered, scheme_of_name};
+use raftpool_ledger::command::{Scheme, Settings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::{FeePayer, RegistrationName, SchemeName};
-use super::word::Word;
 use crate::typed::shorten;
 
-/// The settings name something that does not exist, or a number no ledger can hold.
+pub use table::SettingsSection;
+pub(crate) use table::fields;
+pub use values::{Choice, SettingField};
+
+/// The header by which a client of the admin socket says that it bears any setting, and its value.
+pub const ALL_SETTINGS: (&str, &str) = ("x-raftpool-settings", "all");
+
+/// The settings of 0.1.0, whose command line refuses any other, in the order in which it lists them.
+#[rustfmt::skip]
+const FIRST: [&str; 18] = [
+    "network", "pool_address", "pplns_fee_bps", "solo_fee_bps", "pplns_window_milli", "schemes",
+    "default_scheme", "payout_threshold_atomic", "payout_interval_ms", "payout_payees_max",
+    "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
+    "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
+];
+/// So many of them every set has; the rest have their defaults when they are left out.
+const REQUIRED: usize = 15;
+
+/// A setting that is unknown, missing or unreadable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum SettingsError {
-    /// No such scheme.
-    #[error("{field}: scheme \"{name}\" is unknown; known are pplns, pps, fpps and solo")]
-    UnknownScheme {
-        /// Which field.
-        field: &'static str,
-        /// The name.
-        name: String,
-    },
-    /// More than 64 bits.
-    #[error("{field}: {amount} is more than there can be")]
-    TooLarge {
-        /// Which field.
-        field: &'static str,
-        /// The amount.
-        amount: u128,
-    },
-    /// Nobody of that name bears a fee.
-    #[error("network_fee_payer: \"{0}\" is unknown; known are miners and pool")]
-    UnknownPayer(String),
-    /// No such way of making accounts.
-    #[error("registration: \"{0}\" is unknown; known are open, approved and closed")]
-    UnknownRegistration(String),
-    /// This program has no such setting.
-    #[error("settings: unknown field `{0}`; a program of another version may have it")]
-    UnknownSetting(String),
+#[error("{key}: {problem}")]
+pub struct SettingsError {
+    key: String,
+    problem: String,
 }
 
-/// Declares the settings, as far as the ledger holds them under the same names; the schemes that are
-/// offered are four switches there.
-macro_rules! settings {
-    (
-        { $($(#[$about:meta])+ $field:ident: $kind:ty,)+ }
-        { $($(#[$about_after:meta])+ $after:ident: $kind_after:ty,)+ }
-    ) => {
-        /// The pool's settings: the whole set.
-        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-        pub struct AdminSettings {
-            $($(#[$about])+ pub $field: $kind,)+
-            /// Schemes a miner may choose.
-            pub schemes: Vec<SchemeName>,
-            $($(#[$about_after])+ pub $after: $kind_after,)+
-            /// What only a newer program knows: it is sent back as it came, and no program takes what it
-            /// does not know.
-            #[serde(flatten)]
-            #[schema(ignore)]
-            pub unknown: BTreeMap<String, Value>,
-        }
-
-        impl AdminSettings {
-            /// Every setting with its value as the configuration writes it; none for a limit that is
-            /// not there.
-            pub fn entries(&self) -> Vec<(&str, Option<String>)> {
-                let all = self.clone().with_defaults();
-                let mut entries = vec![
-                    $((stringify!($field), json!(all.$field)),)+
-                    ("schemes", json!(all.schemes)),
-                    $((stringify!($after), json!(all.$after)),)+
-                ];
-                let unknown = self.unknown.iter();
-                entries.extend(unknown.map(|(name, value)| (name.as_str(), value.clone())));
-                let entries = entries.into_iter();
-                entries.map(|(name, value)| (name, written(name, value))).collect()
-            }
-        }
-
-        impl From<Settings> for AdminSettings {
-            fn from(settings: Settings) -> Self {
-                Self {
-                    schemes: offered(&settings).map(SchemeName::from).collect(),
-                    $($field: Setting::shown(settings.$field),)+
-                    $($after: Setting::shown(settings.$after),)+
-                    unknown: BTreeMap::new(),
-                }
-            }
-        }
-
-        impl TryFrom<AdminSettings> for Settings {
-            type Error = SettingsError;
-
-            /// Only what cannot be said in the ledger's own terms fails; the ledger judges the rest.
-            fn try_from(settings: AdminSettings) -> Result<Self, SettingsError> {
-                if let Some(name) = settings.unknown.keys().next() {
-                    return Err(SettingsError::UnknownSetting(shorten(name)));
-                }
-                let schemes = settings.schemes.iter();
-                let schemes = schemes.map(|name| scheme("schemes", name.as_str()));
-                let schemes = schemes.collect::<Result<Vec<_>, _>>()?;
-                let mut held = Self {
-                    $($field: settings.$field.held(stringify!($field))?,)+
-                    $($after: settings.$after.held(stringify!($after))?,)+
-                    ..Self::default()
-                };
-                offer(&mut held, &schemes);
-                Ok(held)
-            }
-        }
-    };
-}
-
-settings! {
-    {
-        /// Name of the chain's network; cannot be changed.
-        network: String,
-        /// The address blocks pay to; cannot be changed.
-        pool_address: String,
-        /// Fee of PPLNS.
-        pplns_fee_bps: u32,
-        /// Fee of solo mining.
-        solo_fee_bps: u32,
-        /// Window of PPLNS, in thousandths of a block's expected work.
-        pplns_window_milli: u32,
-    }
-    {
-        /// Scheme of a miner who does not choose.
-        default_scheme: SchemeName,
-        /// Smallest balance that is paid out.
-        payout_threshold_atomic: Decimal,
-        /// Earliest time between two payouts.
-        payout_interval_ms: u64,
-        /// Most payees of one transaction.
-        payout_payees_max: u32,
-        /// Fee of PPS.
-        pps_fee_bps: u32,
-        /// Fee of FPPS.
-        fpps_fee_bps: u32,
-        /// Probability that the reserve of PPS and FPPS is ever used up, for which the required
-        /// reserve is computed, in millionths.
-        reserve_ruin_per_million: u32,
-        /// Below it new work of PPS and FPPS is booked under PPLNS.
-        reserve_floor_atomic: Decimal,
-        /// The part of the pool's fees that goes to the donations.
-        donation_bps: u32,
-        /// Most that a day's payouts take from balances; "0": no limit.
-        #[serde(default)]
-        payout_daily_limit_atomic: Decimal,
-        /// A payout that takes more waits for an approval; null: none does.
-        #[serde(default)]
-        payout_approval_above_atomic: Option<Decimal>,
-        /// Who bears the network fee of payouts.
-        #[serde(default = "miners")]
-        network_fee_payer: FeePayer,
-        /// Whether a payout that waits for an approval needs those of two operators; absent: no.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        payout_two_approvals: Option<bool>,
-        /// Who may make an account; absent: "open".
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        registration: Option<RegistrationName>,
-    }
-}
+/// The keys and values of the configuration's `[settings]`, with `network` and `pool_address`; amounts
+/// are decimal text.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AdminSettings(pub BTreeMap<String, Value>);
 
 impl AdminSettings {
-    /// The same, with the values in force of those settings that neither it nor `other`, the other set
-    /// of its request, names.
-    pub(crate) fn keeping(mut self, other: Option<&Self>, in_force: Option<&Self>) -> Self {
-        let Some(in_force) = in_force else {
-            return self;
-        };
-        if other.is_none_or(|other| other.payout_two_approvals.is_none()) {
-            self.payout_two_approvals = self.payout_two_approvals.or(in_force.payout_two_approvals);
-        }
-        if other.is_none_or(|other| other.registration.is_none()) {
-            self.registration = self.registration.or_else(|| in_force.registration.clone());
+    /// Every setting with its value as the configuration has it.
+    pub fn entries(&self) -> Vec<(&str, Value)> {
+        let mut entries: Vec<_> = self
+            .0
+            .iter()
+            .map(|(key, value)| {
+                (
+                    key.as_str(),
+                    written(key, value).unwrap_or_else(|_| value.clone()),
+                )
+            })
+            .collect();
+        entries.sort_by_key(|(key, _)| FIRST.iter().take_while(|first| *first != key).count());
+        entries
+    }
+
+    /// What this program can read of them; the rest has its default.
+    pub fn known(&self) -> SettingsSection {
+        let entries = self.0.iter();
+        let known = entries.filter_map(|(key, value)| Some((key, checked(key, value).ok()?)));
+        serde_json::from_value(known.collect()).unwrap_or_default()
+    }
+
+    /// The same, with those in force of the settings after 0.1.0 that it does not name.
+    pub fn keeping(mut self, in_force: &Self) -> Self {
+        for (key, value) in in_force.0.iter().filter(|(key, _)| is_newer(key)) {
+            self.0.entry(key.clone()).or_insert_with(|| value.clone());
         }
         self
     }
-
-    fn with_defaults(mut self) -> Self {
-        self.payout_two_approvals.get_or_insert(false);
-        self.registration.get_or_insert(Registration::Open.into());
-        self
-    }
 }
 
-fn miners() -> FeePayer {
-    NetworkFeePayer::Miners.into()
-}
-
-/// A value as the configuration writes it.
-fn written(name: &str, value: Value) -> Option<String> {
-    match value {
-        Value::Null => None,
-        Value::String(digits) if name.ends_with("_atomic") => Some(digits),
-        Value::Array(items) => {
-            let items: Vec<_> = items.iter().map(Value::to_string).collect();
-            Some(format!("[{}]", items.join(", ")))
+impl From<Settings> for AdminSettings {
+    fn from(held: Settings) -> Self {
+        let mut all = json!(SettingsSection::from(held.clone()));
+        for (_, amount) in amounts("", &mut all) {
+            *amount = amount.to_string().into();
         }
-        value => Some(value.to_string()),
+        all["network"] = held.network.into();
+        all["pool_address"] = held.pool_address.into();
+        serde_json::from_value(all).expect("a section is an object")
     }
 }
 
-/// A value as operators see it, and as the ledger holds it.
-trait Setting<Held>: Sized {
-    fn shown(held: Held) -> Self;
+impl TryFrom<AdminSettings> for Settings {
+    type Error = SettingsError;
 
-    /// `field` is what it belongs to, for the error.
-    fn held(self, field: &'static str) -> Result<Held, SettingsError>;
-}
-
-macro_rules! held_as_shown {
-    ($($kind:ty),+) => {$(
-        impl Setting<$kind> for $kind {
-            fn shown(held: $kind) -> Self {
-                held
-            }
-
-            fn held(self, _: &'static str) -> Result<$kind, SettingsError> {
-                Ok(self)
-            }
+    /// Only what cannot be said in the ledger's own terms fails; the ledger judges the rest.
+    fn try_from(mut sent: AdminSettings) -> Result<Self, SettingsError> {
+        if let Some(key) = FIRST[..REQUIRED]
+            .iter()
+            .find(|key| !sent.0.contains_key(**key))
+        {
+            return Err(wrong(key, "is missing: give the whole set"));
         }
-    )+};
-}
-
-held_as_shown!(String, u32, u64);
-
-impl Setting<u64> for Decimal {
-    fn shown(held: u64) -> Self {
-        held.into()
-    }
-
-    fn held(self, field: &'static str) -> Result<u64, SettingsError> {
-        let Self(amount) = self;
-        u64::try_from(amount).map_err(|_| SettingsError::TooLarge { field, amount })
-    }
-}
-
-impl Setting<Option<u64>> for Option<Decimal> {
-    fn shown(held: Option<u64>) -> Self {
-        held.map(Decimal::from)
-    }
-
-    fn held(self, field: &'static str) -> Result<Option<u64>, SettingsError> {
-        self.map(|amount| amount.held(field)).transpose()
-    }
-}
-
-impl Setting<i32> for SchemeName {
-    fn shown(held: i32) -> Self {
-        Scheme::try_from(held).unwrap_or_default().into()
-    }
-
-    fn held(self, field: &'static str) -> Result<i32, SettingsError> {
-        scheme(field, self.as_str()).map(i32::from)
-    }
-}
-
-impl Setting<i32> for FeePayer {
-    fn shown(held: i32) -> Self {
-        NetworkFeePayer::try_from(held).unwrap_or_default().into()
-    }
-
-    fn held(self, _: &'static str) -> Result<i32, SettingsError> {
-        match self {
-            Word::Known(payer) => Ok(payer.into()),
-            Word::Unknown(name) => Err(SettingsError::UnknownPayer(shorten(&name))),
+        let [network, pool_address] = ["network", "pool_address"].map(|key| {
+            let value = sent.0.remove(key).unwrap_or_default();
+            String::deserialize(value).map_err(|error| wrong(key, error))
+        });
+        for (key, value) in &sent.0 {
+            checked(key, value)?;
         }
+        Ok(sent.known().held(network?, pool_address?))
     }
 }
 
-impl Setting<bool> for Option<bool> {
-    fn shown(held: bool) -> Self {
-        held.then_some(true)
-    }
-
-    fn held(self, _: &'static str) -> Result<bool, SettingsError> {
-        Ok(self.unwrap_or_default())
-    }
-}
-
-impl Setting<i32> for Option<RegistrationName> {
-    fn shown(held: i32) -> Self {
-        let registration = Registration::try_from(held).unwrap_or_default();
-        (registration != Registration::Open).then(|| registration.into())
-    }
-
-    fn held(self, _: &'static str) -> Result<i32, SettingsError> {
-        match self {
-            None => Ok(Registration::Open.into()),
-            Some(Word::Known(registration)) => Ok(registration.into()),
-            Some(Word::Unknown(name)) => Err(SettingsError::UnknownRegistration(shorten(&name))),
-        }
-    }
+/// Whether a setting came after 0.1.0.
+pub(crate) fn is_newer(key: &str) -> bool {
+    !FIRST.contains(&key)
 }
 
 /// The scheme of a name, in any case of letters.
-pub(crate) fn scheme(field: &'static str, name: &str) -> Result<Scheme, SettingsError> {
-    scheme_of_name(name).ok_or_else(|| SettingsError::UnknownScheme {
-        field,
-        name: shorten(name),
-    })
+pub(crate) fn scheme(key: &str, name: &str) -> Result<Scheme, SettingsError> {
+    let scheme = Choice::named(name).map_err(|problem| wrong(key, format!("scheme {problem}")));
+    Ok(scheme?.0)
+}
+
+/// A value that the section takes. Each is tried alone, so that an error has its key.
+fn checked(key: &str, sent: &Value) -> Result<Value, SettingsError> {
+    let value = written(key, sent)?;
+    SettingsSection::deserialize(json!({key: value})).map_err(|error| wrong(key, error))?;
+    Ok(value)
+}
+
+/// A value with its amounts as numbers.
+fn written(key: &str, sent: &Value) -> Result<Value, SettingsError> {
+    let mut value = sent.clone();
+    for (key, text) in amounts(key, &mut value) {
+        let Decimal(amount) = Decimal::deserialize(&*text).map_err(|error| wrong(key, error))?;
+        let too_large = |_| wrong(key, format!("{amount} is more than there can be"));
+        *text = u64::try_from(amount).map_err(too_large)?.into();
+    }
+    Ok(value)
+}
+
+/// The numbers in a value that travel as text, with their keys.
+fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Value)> {
+    match value {
+        Value::Object(table) => table
+            .iter_mut()
+            .flat_map(|(key, value)| amounts(key, value))
+            .collect(),
+        _ if key.ends_with("_atomic") && !value.is_null() => vec![(key, value)],
+        _ => Vec::new(),
+    }
+}
+
+fn wrong(key: &str, problem: impl ToString) -> SettingsError {
+    let (key, problem) = (shorten(key), problem.to_string());
+    SettingsError { key, problem }
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_ledger::testing::sample_settings;
+
     use super::*;
 
     #[test]
     fn settings_of_a_newer_program_are_listed_and_sent_back_and_not_taken() {
-        let mut sent = json!(AdminSettings::from(Settings::default()));
-        sent["moon_fee_bps"] = json!(7);
-        let read: AdminSettings = serde_json::from_value(sent.clone()).unwrap();
-        let newest = ("moon_fee_bps", Some("7".to_owned()));
-        assert_eq!(read.entries().pop(), Some(newest));
-        assert_eq!(json!(read), sent);
-        let refused = Settings::try_from(read).unwrap_err().to_string();
-        assert!(
-            refused.contains("unknown field `moon_fee_bps`"),
-            "{refused}"
-        );
+        let own = AdminSettings::from(sample_settings());
+        let mut newer = own.clone();
+        newer.0.insert("moon_fee_bps".into(), json!(7));
+        assert!(newer.entries().contains(&("moon_fee_bps", json!(7))));
+        assert_eq!(newer.known().solo_fee_bps, 50);
+        assert_eq!(own.keeping(&newer), newer);
+        assert_eq!(Settings::try_from(newer).unwrap_err().key, "moon_fee_bps");
     }
 }

@@ -16,6 +16,7 @@ use super::runbooks;
 use crate::accounts::{self, Caller};
 use crate::admin::{self, Admin};
 use crate::dto::panel::{Operator, PoolHealth, Runbook};
+use crate::dto::settings;
 use crate::parameters::Asked;
 use crate::paths;
 use crate::problem::{self, Problem};
@@ -55,6 +56,7 @@ async fn operator(
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
         may_post: allowed.map(|right| right.path.clone()).collect(),
+        setting_fields: settings::fields(),
         now_ms: admin.now_ms(),
     })
 }

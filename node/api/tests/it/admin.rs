@@ -263,7 +263,7 @@ async fn settings_the_ledger_does_not_take_are_refused_in_its_words() -> anyhow:
             "schemes",
             json!(["prop"]),
             400,
-            "schemes: scheme \"prop\" is unknown; known are pplns, pps, fpps and solo",
+            "schemes: \"prop\" is unknown; known are pplns, pps, fpps and solo",
         ),
         (
             "payout_threshold_atomic",

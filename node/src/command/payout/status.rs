@@ -41,6 +41,7 @@ fn describe(answer: &At<Status>, now_ms: u64) -> String {
         lines.push(("strays", advice));
     }
     if let Some(settings) = &status.settings {
+        let settings = settings.known();
         lines.push((
             "rules",
             format!(

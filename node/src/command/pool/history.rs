@@ -104,10 +104,10 @@ mod tests {
     #[test]
     fn a_change_of_settings_is_told_by_what_it_replaced() {
         let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
-        let settings = config.raw.settings.to_ledger(&config.raw).unwrap();
+        let settings = config.raw.ledger_settings().unwrap();
         let first = AdminSettings::from(settings);
         let mut second = first.clone();
-        second.pplns_fee_bps = 77;
+        second.0.insert("pplns_fee_bps".into(), json!(77));
         let change = |index: u64, change: &str, settings: Option<&AdminSettings>| ChangeByHand {
             index,
             time_ms: 1_000 * index,

@@ -10,7 +10,8 @@ use anyhow::{Context, bail};
 use clap::Args;
 use raftpool_api::dto::admin::{AdminSettings, SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
-use serde_json::json;
+use raftpool_ledger::command::Settings;
+use serde_json::{Value, json};
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
@@ -49,10 +50,8 @@ pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let mut wanted = AdminSettings::from(config.raw.settings.to_ledger(&config.raw)?);
     let present = in_force(client.get(paths::SETTINGS).await?.value)?;
-    // What only a newer node knows stays as it is.
-    wanted.unknown.clone_from(&present.unknown);
+    let wanted = for_node(config.raw.ledger_settings()?.into(), &present)?;
     let changes = difference(&present, &wanted);
     if changes.is_empty() {
         println!("nothing to change: the settings of {file} are in force");
@@ -74,6 +73,16 @@ pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
         changed.index
     );
     Ok(())
+}
+
+/// Settings for a node that may be of another version: what only it knows stays as it is.
+fn for_node(mut wanted: AdminSettings, present: &AdminSettings) -> anyhow::Result<AdminSettings> {
+    for (name, unset) in AdminSettings::from(Settings::default()).0 {
+        if !present.0.contains_key(&name) && wanted.0.remove(&name) != Some(unset) {
+            bail!("the node does not know settings.{name}: upgrade it first");
+        }
+    }
+    Ok(wanted.keeping(present))
 }
 
 fn in_force(answer: SettingsInForce) -> anyhow::Result<AdminSettings> {
@@ -106,7 +115,7 @@ fn settings_in_force(answer: At<SettingsInForce>) -> anyhow::Result<String> {
 
 /// The whole set, one key of the configuration file a line.
 pub(super) fn listing(settings: &AdminSettings) -> String {
-    let line = |(name, value): (&str, Option<String>)| match (key(name), value) {
+    let line = |(name, value): (&str, Value)| match (key(name), written(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
         (key, None) if name == APPROVAL => {
             format!("# {key} is not set: no payout needs an approval\n")
@@ -126,7 +135,7 @@ pub(super) fn difference(present: &AdminSettings, wanted: &AdminSettings) -> Str
             continue;
         }
         let key = key(name);
-        let shown = |value: &Option<String>| value.clone().unwrap_or_else(|| NEVER.into());
+        let shown = |value: &Value| written(value).unwrap_or_else(|| NEVER.into());
         // Writing to a string cannot fail.
         if let Some(old) = old {
             let _ = writeln!(text, "- {key} = {}", shown(old));
@@ -134,6 +143,12 @@ pub(super) fn difference(present: &AdminSettings, wanted: &AdminSettings) -> Str
         let _ = writeln!(text, "+ {key} = {}", shown(&new));
     }
     text
+}
+
+/// A value as TOML; none for a limit that is not there.
+fn written(value: &Value) -> Option<String> {
+    let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
+    (!value.is_null()).then_some(text)
 }
 
 /// Where the configuration file has a setting.
@@ -152,12 +167,11 @@ mod tests {
     use super::*;
     use crate::config::{Config, EXAMPLE};
 
-    fn example(change: impl FnOnce(&mut AdminSettings)) -> AdminSettings {
+    fn example(change: impl FnOnce(&mut Settings)) -> AdminSettings {
         let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
-        let settings = config.raw.settings.to_ledger(&config.raw).unwrap();
-        let mut settings = AdminSettings::from(settings);
+        let mut settings = config.raw.ledger_settings().unwrap();
         change(&mut settings);
-        settings
+        settings.into()
     }
 
     #[test]
@@ -207,7 +221,7 @@ mod tests {
             example(|_| {}),
             example(|settings| {
                 settings.pplns_fee_bps = 250;
-                settings.schemes = vec!["pplns".into()];
+                settings.solo_offered = false;
             }),
         );
         assert_eq!(difference(&present, &present), "");
@@ -224,12 +238,12 @@ mod tests {
     fn a_listing_is_read_back_as_the_same_settings() {
         let settings = example(|settings| {
             settings.solo_fee_bps = 7;
-            settings.payout_threshold_atomic = 123_456_789_u64.into();
+            settings.payout_threshold_atomic = 123_456_789;
         });
         let rest = "node.data_directory = \"data\"\ndaemon.urls = [\"http://127.0.0.1:8080\"]\n";
         let text = listing(&settings) + rest;
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
-        let read = config.raw.settings.to_ledger(&config.raw).unwrap();
+        let read = config.raw.ledger_settings().unwrap();
         assert_eq!(AdminSettings::from(read), settings);
     }
 }

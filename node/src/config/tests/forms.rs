@@ -178,7 +178,7 @@ fn names_may_have_any_letter_case_and_blanks_around_them() {
     assert!(config.raw.pool.address.starts_with("xel:"));
     assert_eq!(config.raw.log.format, LogFormat::Json);
     assert_eq!(config.raw.health.listen, None);
-    let settings = config.raw.settings.to_ledger(&config.raw).unwrap();
+    let settings = config.raw.ledger_settings().unwrap();
     assert_eq!(settings.network, "mainnet");
     check_error(&MINIMAL.replace("xel:vs", "xel:v\u{200b}s"), &[], "U+200B");
 }

@@ -59,18 +59,16 @@ async fn a_client_that_does_not_know_a_setting_does_not_reset_it() -> anyhow::Re
         scene.socket.post("/admin/v1/settings", &body).await?;
         anyhow::Ok(scene.read("/settings").await?["settings"].take())
     };
-    let old = scene.read("/settings").await?["settings"].take();
-    assert_eq!(
-        old.get("registration").or(old.get("payout_two_approvals")),
-        None
-    );
-    let mut new = old.clone();
+    let first = scene.read("/settings").await?["settings"].take();
+    let mut new = first.clone();
     new["registration"] = json!("closed");
     new["payout_two_approvals"] = json!(true);
-    assert_eq!(apply(&new, &old).await?, new);
+    assert_eq!(apply(&new, &first).await?, new);
+    let old = scene.socket.get("/admin/v1/settings").await?["settings"].take();
+    assert_eq!(old.get("registration"), None);
     assert_eq!(apply(&old, &old).await?, new);
     assert_eq!(apply(&old, &Value::Null).await?, new);
-    assert_eq!(apply(&old, &new).await?, old, "who has seen them means it");
+    assert_eq!(apply(&first, &new).await?, first);
     new["registration"] = json!("invited");
     scene
         .post("owner", "/settings", json!({"settings": new}), "bad_body")

@@ -1,0 +1,105 @@
+//! What a setting can be: how it is written, and how the panel asks for it.
+
+use std::borrow::Cow;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use utoipa::ToSchema;
+
+use crate::dto::word::Words;
+use crate::typed::{shorten, trimmed};
+
+/// A setting in the panel's form.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct SettingField {
+    pub(super) group: &'static str,
+    pub(super) key: &'static str,
+    pub(super) input: Input,
+    pub(super) label: &'static str,
+    pub(super) hint: &'static str,
+}
+
+/// How a setting is entered. Choices are values with their labels.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(tag = "kind", content = "of", rename_all = "snake_case")]
+pub(super) enum Input {
+    /// Typed with so many decimals, and held without the point.
+    Number(u8),
+    Amount,
+    AmountOrNone,
+    Switch(&'static [(&'static str, &'static str)]),
+    OneOf(&'static [(&'static str, &'static str)]),
+    SomeOf(&'static [(&'static str, &'static str)]),
+    Fixed,
+}
+
+/// One of a closed set, written as its word in any case of letters.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Choice<T>(pub T);
+
+impl<T: Words> Choice<T> {
+    /// The one that a text names.
+    ///
+    /// # Errors
+    /// When it names none: which there are.
+    pub fn named(text: &str) -> Result<Self, String> {
+        let named = T::all().find(|one| one.word().eq_ignore_ascii_case(trimmed(text)));
+        named.map(Self).ok_or_else(|| {
+            let mut known: Vec<_> = T::all().map(T::word).collect();
+            let last = known.pop().unwrap_or_default();
+            let (text, known) = (shorten(text), known.join(", "));
+            format!("\"{text}\" is unknown; known are {known} and {last}")
+        })
+    }
+}
+
+impl<T: TryFrom<i32> + Default> From<i32> for Choice<T> {
+    fn from(held: i32) -> Self {
+        Self(T::try_from(held).unwrap_or_default())
+    }
+}
+
+impl<T: Into<i32>> From<Choice<T>> for i32 {
+    fn from(choice: Choice<T>) -> Self {
+        choice.0.into()
+    }
+}
+
+impl<T: Words> Serialize for Choice<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.0.word())
+    }
+}
+
+impl<'de, T: Words> Deserialize<'de> for Choice<T> {
+    fn deserialize<D: Deserializer<'de>>(value: D) -> Result<Self, D::Error> {
+        Self::named(&String::deserialize(value)?).map_err(de::Error::custom)
+    }
+}
+
+impl<T: Words> JsonSchema for Choice<T> {
+    fn schema_name() -> Cow<'static, str> {
+        T::NAME.into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({"enum": Vec::from_iter(T::all().map(T::word))})
+    }
+}
+
+/// A list of choices, or one text with commas between them.
+pub(super) fn several<'de, D: Deserializer<'de>, T: Words>(
+    value: D,
+) -> Result<Vec<Choice<T>>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "a list of texts is wanted")]
+    enum Written {
+        Text(String),
+        List(Vec<String>),
+    }
+    let choices: Result<_, _> = match Written::deserialize(value)? {
+        Written::Text(text) => text.split(',').map(Choice::named).collect(),
+        Written::List(list) => list.iter().map(|text| Choice::named(text)).collect(),
+    };
+    choices.map_err(de::Error::custom)
+}
