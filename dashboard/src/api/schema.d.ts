@@ -64,6 +64,23 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/account/addresses/{address}/credits": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The credits of an address that the account owns, in full, newest first. */
+    get: operations["account_credits"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/account/addresses/{address}/ownership": {
     parameters: {
       query?: never;
@@ -98,6 +115,23 @@ export interface paths {
      * @description It is good once, on any node, for ten minutes, and does not tell whether there is such an account.
      */
     post: operations["account_challenge"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/commissions": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The account's commissions by day, newest first. */
+    get: operations["account_commissions"];
+    put?: never;
+    post?: never;
     delete?: never;
     options?: never;
     head?: never;
@@ -273,6 +307,23 @@ export interface paths {
     };
     /** A group's work over time. */
     get: operations["group_series"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/incentives": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Where the addresses of the account stand together, and what its referral code has brought. */
+    get: operations["account_incentives"];
     put?: never;
     post?: never;
     delete?: never;
@@ -485,6 +536,26 @@ export interface paths {
     put?: never;
     /** Makes recovery codes in place of those before. */
     post: operations["renew_recovery_codes"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/referrer": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /**
+     * Says which address gets the account's commissions.
+     * @description The first time this makes the account's referral code, which it keeps.
+     */
+    put: operations["set_referrer"];
+    post?: never;
     delete?: never;
     options?: never;
     head?: never;
@@ -833,6 +904,44 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/bonuses": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The bonuses of past periods, newest first. */
+    get: operations["bonuses"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/bonuses/{day}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * How a bonus was shared.
+     * @description Miners that want to be left out of lists are not among the parts, so that a page may have less rows
+     *     than its limit and still say with `next_after` where to go on.
+     */
+    get: operations["bonus"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/connect": {
     parameters: {
       query?: never;
@@ -872,6 +981,23 @@ export interface paths {
      *     but for blocks and payouts that change in turn within a second. A stream ends after an hour.
      */
     get: operations["events"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/incentives": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The fee tiers, what a referrer gets, and the bonus that is announced. */
+    get: operations["incentives"];
     put?: never;
     post?: never;
     delete?: never;
@@ -983,6 +1109,26 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/miners/{address}/bonuses": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * A miner's parts of bonuses, newest first.
+     * @description A page looks at 1,000 bonuses at most, and says with `next_before` where to go on.
+     */
+    get: operations["miner_bonuses"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/miners/{address}/challenge": {
     parameters: {
       query?: never;
@@ -999,6 +1145,40 @@ export interface paths {
      *     sign none that names another one.
      */
     post: operations["challenge"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/miners/{address}/credits": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** A miner's rebates and commissions by day, newest first. */
+    get: operations["miner_credits"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/miners/{address}/incentives": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** The fee that a miner really pays, and what it lacks to the next tiers and to the bonus. */
+    get: operations["miner_incentives"];
+    put?: never;
+    post?: never;
     delete?: never;
     options?: never;
     head?: never;
@@ -1035,6 +1215,27 @@ export interface paths {
      */
     get: operations["payouts_csv"];
     put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/miners/{address}/referral": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Whether the address was referred, until when, and what that has brought its referrer. */
+    get: operations["referral"];
+    /**
+     * Binds the address to a referral code, once.
+     * @description It costs the address nothing: the commission is a part of the pool's fee.
+     */
+    put: operations["bind_referral"];
     post?: never;
     delete?: never;
     options?: never;
@@ -1189,6 +1390,27 @@ export interface paths {
     };
     /** A miner's part of the journal, newest first. */
     get: operations["statement"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/miners/{address}/statement.csv": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * A miner's statement as CSV, the newest 10,000 lines.
+     * @description The last columns are the changes of its accounts; `mature` is the balance. Amounts are atomic units,
+     *     times milliseconds since the Unix epoch.
+     */
+    get: operations["statement_csv"];
     put?: never;
     post?: never;
     delete?: never;
@@ -1516,10 +1738,21 @@ export interface components {
       account: components["schemas"]["AccountOverview"];
       /** @description Groups, and what was chosen for workers. */
       groups: unknown;
+      /** @description Standing, referrals, code and commissions. */
+      incentives: components["schemas"]["ExportedIncentives"];
       /** @description Contacts, settings and history of notices. */
       notices: unknown;
       /** @description Factors, sessions, tokens and links. */
       security: components["schemas"]["AccountSecurity"];
+    };
+    /** @description Where an account stands, and what its code has brought. */
+    AccountIncentives: {
+      /** @description The addresses that it owns. */
+      addresses: components["schemas"]["OwnedIncentives"][];
+      /** @description Null until it makes a code. */
+      referrer: null | components["schemas"]["OwnReferrer"];
+      /** @description Of the addresses that it owns, together; null without any, and while incentives are off. */
+      standing: null | components["schemas"]["Standing"];
     };
     /** @description An API token or a read-only link, as far as it can be told after it was made. */
     AccountKey: {
@@ -1682,6 +1915,8 @@ export interface components {
     Accounts: {
       /** @description Spendable by the miners. */
       balances_atomic: components["schemas"]["Decimal"];
+      /** @description The pot of the next bonus. */
+      bonus_atomic: components["schemas"]["Decimal"];
       /** @description What the operator put into the wallet. */
       deposits_atomic: components["schemas"]["Decimal"];
       /** @description What the pool gives away. */
@@ -1694,6 +1929,8 @@ export interface components {
       immature_atomic: components["schemas"]["Decimal"];
       /** @description In a payout that is not final. */
       in_flight_atomic: components["schemas"]["Decimal"];
+      /** @description What is set aside of fees until the daily run has paid rebates and commissions. */
+      incentives_atomic: components["schemas"]["Decimal"];
       /** @description All that settled blocks brought. */
       income_atomic: components["schemas"]["Decimal"];
       /**
@@ -1747,6 +1984,32 @@ export interface components {
       /** @description How it is reached. */
       way: components["schemas"]["Way"];
     };
+    /** @description The bonus of the running period. */
+    AnnouncedBonus: {
+      /**
+       * Format: uint64
+       * @description When that ends.
+       */
+      ends_at_ms: number;
+      /**
+       * Format: uint64
+       * @description The period's first day.
+       */
+      first_day: number;
+      /**
+       * Format: uint64
+       * @description Its last day.
+       */
+      last_day: number;
+      /** @description The work that reaches the mark so far. */
+      mark_work: components["schemas"]["Decimal"];
+      /** @description The pool's work in the period so far. */
+      pool_work: components["schemas"]["Decimal"];
+      /** @description What the pot holds. */
+      pot_atomic: components["schemas"]["Decimal"];
+      /** @description Who will share. */
+      rules: components["schemas"]["BonusTerms"];
+    };
     /** @description The body of a request for a text to sign. */
     AskChallenge: {
       /** @description The wallet's address. */
@@ -1763,6 +2026,19 @@ export interface components {
     };
     /** @description A value, with the moment of the ledger it belongs to. */
     At_AccountExport: components["schemas"]["AccountExport"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_AccountIncentives: components["schemas"]["AccountIncentives"] & {
       /**
        * Format: uint64
        * @description Log index the value was read at.
@@ -1876,6 +2152,22 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
+    At_BonusProof: (components["schemas"]["Page_BonusShare"] & {
+      /** @description Pot and work. */
+      bonus: components["schemas"]["PastBonus"];
+    }) & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
     At_Contacts: components["schemas"]["Contacts"] & {
       /**
        * Format: uint64
@@ -1965,7 +2257,7 @@ export interface components {
     At_MinerDetail: (components["schemas"]["Miner"] & {
       /**
        * @description What its work of the last hour brings in a day on average, by the difficulty and the amount of
-       *     the newest block and the fee of its scheme; null before the first block.
+       *     the newest block and the fee of its scheme before any rebate; null before the first block.
        */
       estimated_day_atomic: null | components["schemas"]["Decimal"];
       /** @description Its speed over several times. */
@@ -1988,6 +2280,24 @@ export interface components {
       preferences: components["schemas"]["Preferences"];
       /** @description Sums over the workers. */
       workers: components["schemas"]["WorkerSums"];
+    }) & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_MinerIncentives: (components["schemas"]["FeeToday"] & {
+      /** @description Whether an account owns other addresses beside it; false while incentives are off. */
+      is_counted_with_others: boolean;
+      /** @description Null while incentives are off, and when it is counted with others: only their account sees it. */
+      standing: null | components["schemas"]["Standing"];
     }) & {
       /**
        * Format: uint64
@@ -2028,6 +2338,19 @@ export interface components {
     };
     /** @description A value, with the moment of the ledger it belongs to. */
     At_NoticeSettings: components["schemas"]["NoticeSettings"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_OwnReferral: components["schemas"]["OwnReferral"] & {
       /**
        * Format: uint64
        * @description Log index the value was read at.
@@ -2087,9 +2410,103 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_DayCommission: {
+      /** @description The rows, newest first. */
+      items: components["schemas"]["DayCommission"][];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_DayCredit: {
+      /** @description The rows, newest first. */
+      items: components["schemas"]["DayCredit"][];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_FullCredit: {
+      /** @description The rows, newest first. */
+      items: (components["schemas"]["DayCredit"] & {
+        /**
+         * Format: int32
+         * @description How many addresses were counted together; null with the hashrate.
+         */
+        addresses: number | null;
+        /** @description What the pool put into the pot. */
+        to_pot_atomic: components["schemas"]["Decimal"];
+        /** @description What the pool passed on to the address's referrer. */
+        to_referrer_atomic: components["schemas"]["Decimal"];
+      })[];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
     At_PageBack_Incident: {
       /** @description The rows, newest first. */
       items: components["schemas"]["Incident"][];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_MinerBonus: {
+      /** @description The rows, newest first. */
+      items: components["schemas"]["MinerBonus"][];
       /**
        * Format: uint64
        * @description What to give as `before` to get the next page; null on the last one.
@@ -2132,6 +2549,27 @@ export interface components {
     At_PageBack_Notice: {
       /** @description The rows, newest first. */
       items: components["schemas"]["Notice"][];
+      /**
+       * Format: uint64
+       * @description What to give as `before` to get the next page; null on the last one.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
+    At_PageBack_PastBonus: {
+      /** @description The rows, newest first. */
+      items: components["schemas"]["PastBonus"][];
       /**
        * Format: uint64
        * @description What to give as `before` to get the next page; null on the last one.
@@ -2195,6 +2633,11 @@ export interface components {
     At_PageBack_StatementLine: {
       /** @description The rows, newest first. */
       items: (components["schemas"]["JournalEntry"] & {
+        /**
+         * @description The fee that was taken before, which counts for the day's credit; null where there was none, or
+         *     the pool gave nothing back of fees.
+         */
+        fee_atomic: null | components["schemas"]["Decimal"];
         /** @description Changes of the miner's own accounts, in atomic units with a sign. */
         own_amounts: {
           [key: string]: string;
@@ -2375,6 +2818,19 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the moment of the ledger it belongs to. */
+    At_PoolIncentives: components["schemas"]["PoolIncentives"] & {
+      /**
+       * Format: uint64
+       * @description Log index the value was read at.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time of that moment.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the moment of the ledger it belongs to. */
     At_ReserveAnswer: components["schemas"]["ReserveAnswer"] & {
       /**
        * Format: uint64
@@ -2433,6 +2889,31 @@ export interface components {
        * @description Ledger time of that moment.
        */
       ledger_time_ms: number;
+    };
+    /** @description The body that names a referrer. */
+    BindReferral: {
+      /** @description The code, or a link with `ref=CODE`; case, blanks and hyphens do not count. */
+      code: string;
+    };
+    /** @description The days on which the fees of an address bring its referrer a commission. */
+    Binding: {
+      /** @description What the referrer has got. */
+      commission_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description When that ends.
+       */
+      ends_at_ms: number;
+      /**
+       * Format: uint64
+       * @description The first one.
+       */
+      first_day: number;
+      /**
+       * Format: uint64
+       * @description The last one.
+       */
+      last_day: number;
     };
     /** @description A found block. */
     Block: {
@@ -2567,6 +3048,66 @@ export interface components {
      * @enum {string}
      */
     BlockState: "maturing" | "settled" | "orphaned";
+    /**
+     * @description After which a bonus is paid: a week from Monday to Sunday, or a month of the calendar, in UTC.
+     * @enum {string}
+     */
+    BonusPeriodName: "week" | "month";
+    /** @description The running period so far. The work of held addresses does not count. */
+    BonusProgress: {
+      /**
+       * Format: int32
+       * @description Days that count.
+       */
+      days: number;
+      /**
+       * Format: int32
+       * @description Days that are needed.
+       */
+      days_min: number;
+      /** @description Whether both are reached; the mark rises until the period ends. */
+      is_reached: boolean;
+      /** @description The work that reaches the mark. */
+      mark_work: components["schemas"]["Decimal"];
+      /** @description Work in it. */
+      work: components["schemas"]["Decimal"];
+    };
+    /** @description How a pot was shared, with all that is needed to compute it again. */
+    BonusProof: components["schemas"]["Page_BonusShare"] & {
+      /** @description Pot and work. */
+      bonus: components["schemas"]["PastBonus"];
+    };
+    /** @description One miner's work and part. */
+    BonusShare: {
+      /** @description `floor(pot * work / shared_work)`, once that is paid. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /** @description The miner's address. */
+      miner: string;
+      /** @description Its work in the period. */
+      work: components["schemas"]["Decimal"];
+    };
+    /** @description Who shares the pot, and when. */
+    BonusTerms: {
+      /**
+       * Format: int32
+       * @description The least days of the period with work, and with at least half of one's own average in it.
+       */
+      days_min: number;
+      /**
+       * Format: int32
+       * @description The part of the fees after rebates that fills the pot.
+       */
+      fee_part_bps: number;
+      /**
+       * Format: int32
+       * @description The least part of the pool's work in the period.
+       */
+      mark_bps: number;
+      /** @description After which the pot is shared. */
+      period: components["schemas"]["BonusPeriodName"];
+      /** @description A smaller pot waits for the next period. */
+      pot_min_atomic: components["schemas"]["Decimal"];
+    };
     /** @description Changes of a confirmed contact; what is left out stays. */
     ChangeContact: {
       /** @description Whether it gets notices. */
@@ -2612,6 +3153,11 @@ export interface components {
       private_name?: string | null;
       /** @description 1 to 1,000. */
       workers: components["schemas"]["WorkerOfAddress"][];
+    };
+    /** @description The body that says where commissions go. */
+    ChoosePayee: {
+      /** @description An address that the account follows. */
+      payee: string;
     };
     /** @description Clears old machines away. */
     ClearWorkers: {
@@ -2749,6 +3295,52 @@ export interface components {
        */
       heights_apart: number | null;
     };
+    /** @description What one day brought a referrer, of all whom it referred together. */
+    DayCommission: {
+      /** @description The sum. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description The day that is credited.
+       */
+      day: number;
+      /** @description The address that got it. */
+      payee: string;
+    };
+    /** @description What came of one day for a miner. */
+    DayCredit: {
+      /** @description What it got as the payee of referrers. */
+      commission_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description The day that is credited.
+       */
+      day: number;
+      /** @description Its fees, and those of days before it that had no run. */
+      fee_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description Hashes per second, on average; null for a day without fees, and for all but the account whose
+       *     addresses were counted together.
+       */
+      hashrate: number | null;
+      /** @description Whether other addresses of an account were counted with it. */
+      is_counted_with_others: boolean;
+      /**
+       * Format: int32
+       * @description Loyal days; null with the hashrate.
+       */
+      loyal_days: number | null;
+      /** @description `floor(fee * rebate_bps / 10000)`, and no more than was set aside. */
+      rebate_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: int32
+       * @description The part of the fees that is given back.
+       */
+      rebate_bps: number;
+      /** @description What was set aside of them. */
+      set_aside_atomic: components["schemas"]["Decimal"];
+    };
     /**
      * @description A whole number, written as decimal text.
      * @example 150000000
@@ -2808,7 +3400,15 @@ export interface components {
       | "payout_released"
       | "payout_abandoned"
       | "payout_reconciled"
-      | "funds_moved";
+      | "funds_moved"
+      | "rebates_paid"
+      | "commissions_paid"
+      | "bonus_paid";
+    /** @description Incentives in the export of an account. */
+    ExportedIncentives: components["schemas"]["AccountIncentives"] & {
+      /** @description Newest first, of 10,000 days at most. */
+      commissions: components["schemas"]["DayCommission"][];
+    };
     /** @description The body of a step-up: what a log-in takes, without the name. */
     Factors: {
       /** @description The code of an authenticator app, or a recovery code. */
@@ -2823,6 +3423,30 @@ export interface components {
      * @enum {string}
      */
     FeePayer: "miners" | "pool";
+    /** @description What an address pays today. */
+    FeeToday: {
+      /** @description What its scheme then costs. */
+      fee: components["schemas"]["SchemeFee"];
+      /** @description Fees that wait for the daily run. */
+      open_fees_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: int32
+       * @description The part of today's fees that comes back, by the work so far.
+       */
+      rebate_bps: number;
+    };
+    /** @description A day's credit as the owning account sees it. */
+    FullCredit: components["schemas"]["DayCredit"] & {
+      /**
+       * Format: int32
+       * @description How many addresses were counted together; null with the hashrate.
+       */
+      addresses: number | null;
+      /** @description What the pool put into the pot. */
+      to_pot_atomic: components["schemas"]["Decimal"];
+      /** @description What the pool passed on to the address's referrer. */
+      to_referrer_atomic: components["schemas"]["Decimal"];
+    };
     /** @description One group. */
     Group: {
       /** @description How it is doing. */
@@ -3026,6 +3650,11 @@ export interface components {
       block_number: number | null;
       /**
        * Format: uint64
+       * @description The day that it credits, or the last one of the period of its bonus; null for other kinds.
+       */
+      day: number | null;
+      /**
+       * Format: uint64
        * @description Log index of its command; of the first one, where an hour's paid work is gathered.
        */
       index: number;
@@ -3182,7 +3811,7 @@ export interface components {
       address: string;
       /** @description Settled and not yet reserved for a payout. */
       balance_atomic: components["schemas"]["Decimal"];
-      /** @description Credited from settled blocks, ever. */
+      /** @description Credited for work and as rebates, commissions and bonuses, ever. */
       earned_atomic: components["schemas"]["Decimal"];
       /** @description In a payout that is not final. */
       in_flight_atomic: components["schemas"]["Decimal"];
@@ -3205,11 +3834,20 @@ export interface components {
       /** @description Accepted work, ever. */
       work: components["schemas"]["Decimal"];
     };
+    /** @description A bonus in which a miner had a part. */
+    MinerBonus: {
+      /** @description `floor(pot * work / shared_work)`; nothing when the pot was below its minimum. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /** @description Pot and work of all. */
+      bonus: components["schemas"]["PastBonus"];
+      /** @description The miner's work in the period. */
+      work: components["schemas"]["Decimal"];
+    };
     /** @description One miner, with what its workers add up to. */
     MinerDetail: components["schemas"]["Miner"] & {
       /**
        * @description What its work of the last hour brings in a day on average, by the difficulty and the amount of
-       *     the newest block and the fee of its scheme; null before the first block.
+       *     the newest block and the fee of its scheme before any rebate; null before the first block.
        */
       estimated_day_atomic: null | components["schemas"]["Decimal"];
       /** @description Its speed over several times. */
@@ -3232,6 +3870,13 @@ export interface components {
       preferences: components["schemas"]["Preferences"];
       /** @description Sums over the workers. */
       workers: components["schemas"]["WorkerSums"];
+    };
+    /** @description What a miner pays, and why. */
+    MinerIncentives: components["schemas"]["FeeToday"] & {
+      /** @description Whether an account owns other addresses beside it; false while incentives are off. */
+      is_counted_with_others: boolean;
+      /** @description Null while incentives are off, and when it is counted with others: only their account sees it. */
+      standing: null | components["schemas"]["Standing"];
     };
     /** @description `event: miner`: how a miner is now. Sums, not differences: the newest one counts. */
     MinerNews: {
@@ -3413,6 +4058,34 @@ export interface components {
       code: string;
       /** @description The secret that was offered. */
       secret: string;
+    };
+    /** @description A tier that is not reached. */
+    NextTier: {
+      /**
+       * Format: int32
+       * @description Loyal days that are lacking.
+       */
+      days_lacking: number;
+      /**
+       * Format: int32
+       * @description Loyal days that it asks for.
+       */
+      days_min: number;
+      /**
+       * Format: uint64
+       * @description Hashes per second that are lacking.
+       */
+      hashrate_lacking: number;
+      /**
+       * Format: uint64
+       * @description Hashes per second that it asks for.
+       */
+      hashrate_min: number;
+      /**
+       * Format: int32
+       * @description What it gives back.
+       */
+      rebate_bps: number;
     };
     /** @description The node that answers. These are its own facts and not part of the ledger. */
     Node: {
@@ -3644,6 +4317,30 @@ export interface components {
       /** @description The worker. */
       worker: string;
     };
+    /** @description Whether an address was referred, for its owner. */
+    OwnReferral: {
+      /** @description Null: it was never bound to a code. */
+      binding: null | components["schemas"]["Binding"];
+      /**
+       * Format: uint64
+       * @description Until when a code is taken; null when it has one, it is too late, or there are no referrals.
+       */
+      can_bind_until_ms: number | null;
+    };
+    /** @description An account as a referrer. */
+    OwnReferrer: {
+      /** @description What newcomers bind their addresses to. */
+      code: string;
+      /** @description All commissions so far. */
+      earned_atomic: components["schemas"]["Decimal"];
+      /** @description The address that gets the commissions. */
+      payee: string;
+      /**
+       * Format: uint64
+       * @description Addresses that were ever bound to it.
+       */
+      referred: number;
+    };
     /** @description A token, as far as it can be told after it was made. */
     OwnToken: {
       /** @description Its last characters. */
@@ -3682,6 +4379,13 @@ export interface components {
       /** @description The token, to be given as a miner's password; told this once. */
       token: string;
     };
+    /** @description An address that an account owns. */
+    OwnedIncentives: components["schemas"]["FeeToday"] & {
+      /** @description Which. */
+      address: string;
+      /** @description Whether it was referred. */
+      referral: components["schemas"]["OwnReferral"];
+    };
     /** @description A text for the owner of an address to sign. */
     OwnerChallenge: {
       /**
@@ -3715,6 +4419,13 @@ export interface components {
       session_expires_at_ms: number;
       /** @description Its tokens. */
       tokens: components["schemas"]["OwnToken"][];
+    };
+    /** @description One page of a list by name. */
+    Page_BonusShare: {
+      /** @description The rows. */
+      items: components["schemas"]["BonusShare"][];
+      /** @description What to give as `after` to get the next page; null on the last one. */
+      next_after: string | null;
     };
     /** @description One page of a list by name. */
     Page_MinerShare: {
@@ -3779,6 +4490,36 @@ export interface components {
       token?: string | null;
       /** @description The signature of an address that the account owns. */
       wallet?: null | components["schemas"]["WalletProof"];
+    };
+    /** @description The bonus of a period that is over. */
+    PastBonus: {
+      /**
+       * Format: uint64
+       * @description How many these are.
+       */
+      addresses: number;
+      /**
+       * Format: uint64
+       * @description The period's first day.
+       */
+      first_day: number;
+      /**
+       * Format: uint64
+       * @description Its last day, by which the bonus is known.
+       */
+      last_day: number;
+      /** @description The work that reached the mark: `ceil(pool_work * mark_bps / 10000)`. */
+      mark_work: components["schemas"]["Decimal"];
+      /** @description What was paid of it: nothing when it was below its minimum. The rest stayed in it. */
+      paid_atomic: components["schemas"]["Decimal"];
+      /** @description The pool's work in it. */
+      pool_work: components["schemas"]["Decimal"];
+      /** @description What the pot held. */
+      pot_atomic: components["schemas"]["Decimal"];
+      /** @description Who could share. */
+      rules: components["schemas"]["BonusTerms"];
+      /** @description The work of the addresses that share. */
+      shared_work: components["schemas"]["Decimal"];
     };
     /** @description Something happened to a payout. */
     PayoutChange: {
@@ -3938,8 +4679,29 @@ export interface components {
       /** @description The node that answers. */
       node: components["schemas"]["Node"];
     };
+    /** @description What the pool gives back of its fees. */
+    PoolIncentives: {
+      /** @description Null: no bonus is announced. */
+      bonus: null | components["schemas"]["AnnouncedBonus"];
+      /**
+       * Format: uint64
+       * @description Days over which the hashrate of a tier is averaged.
+       */
+      hashrate_days: number;
+      /**
+       * Format: uint64
+       * @description Days among which the loyal ones are counted.
+       */
+      loyalty_days: number;
+      /** @description Null: there are no referrals. */
+      referral: null | components["schemas"]["ReferralTerms"];
+      /** @description By rebate, the smallest first; the best one that a miner reaches counts. */
+      tiers: components["schemas"]["Tier"][];
+    };
     /** @description The rules that change money. */
     PoolSettings: {
+      /** @description Whether there are rebates, referrals or a bonus: `/api/v1/incentives`. */
+      has_incentives: boolean;
       /** @description Name of the chain's network. */
       network: string;
       /** @description Who bears the network fee of payouts: "miners" or "pool". */
@@ -4139,6 +4901,24 @@ export interface components {
       /** @description Told this once; empty when those from before stay. */
       recovery_codes: string[];
     };
+    /** @description What a referrer gets. */
+    ReferralTerms: {
+      /**
+       * Format: uint64
+       * @description Days after the first share in which an address can be bound.
+       */
+      bind_within_days: number;
+      /**
+       * Format: int32
+       * @description Its part of the fee that a referred miner paid after the rebate.
+       */
+      commission_bps: number;
+      /**
+       * Format: uint64
+       * @description Days that bring a commission.
+       */
+      lasts_days: number;
+    };
     /**
      * @description The answer of `/api/v1/miners/{address}/refusals`: what the answering node has refused to
      *     workers of a miner, and no ledger says. It is gone with the process.
@@ -4287,6 +5067,18 @@ export interface components {
      * @enum {string}
      */
     RoleName: "leader" | "follower" | "candidate" | "learner" | "stopped" | "unreachable";
+    /** @description What a scheme costs with a rebate. */
+    SchemeFee: {
+      /** @description What the rebate leaves of it, as a ratio: "0.007500" is 0.75 %. */
+      effective_fee: string;
+      /**
+       * Format: int32
+       * @description The full fee, which is taken first.
+       */
+      fee_bps: number;
+      /** @description Which. */
+      scheme: components["schemas"]["SchemeName"];
+    };
     /**
      * @description A way of sharing rewards.
      * @enum {string}
@@ -4397,8 +5189,40 @@ export interface components {
       /** @description Accepted work: divided by the length of the span, it is the hashrate. */
       work: components["schemas"]["Decimal"];
     };
+    /** @description What tiers and bonus ask about, with today's work so far. */
+    Standing: {
+      /**
+       * Format: int32
+       * @description How many addresses are counted together.
+       */
+      addresses: number;
+      /** @description Null: no bonus is announced. */
+      bonus: null | components["schemas"]["BonusProgress"];
+      /**
+       * Format: uint64
+       * @description Hashes per second, on average.
+       */
+      hashrate: number;
+      /**
+       * Format: int32
+       * @description Days with work, and with at least half of that average.
+       */
+      loyal_days: number;
+      /** @description The tiers that would give more, the smallest rebate first. */
+      next_tiers: components["schemas"]["NextTier"][];
+      /**
+       * Format: int32
+       * @description The rebate of the best tier that is reached; the operator may have set a better one.
+       */
+      tier_rebate_bps: number;
+    };
     /** @description A miner's part of an entry. */
     StatementLine: components["schemas"]["JournalEntry"] & {
+      /**
+       * @description The fee that was taken before, which counts for the day's credit; null where there was none, or
+       *     the pool gave nothing back of fees.
+       */
+      fee_atomic: null | components["schemas"]["Decimal"];
       /** @description Changes of the miner's own accounts, in atomic units with a sign. */
       own_amounts: {
         [key: string]: string;
@@ -4443,6 +5267,26 @@ export interface components {
        * @description Topoheight of the chain when it was made.
        */
       topoheight: number;
+    };
+    /** @description Reached by who has both the hashrate and the days. */
+    Tier: {
+      /**
+       * Format: int32
+       * @description Loyal days.
+       */
+      days_min: number;
+      /** @description What each offered scheme then costs. */
+      fees: components["schemas"]["SchemeFee"][];
+      /**
+       * Format: uint64
+       * @description Hashes per second, on average.
+       */
+      hashrate_min: number;
+      /**
+       * Format: int32
+       * @description The part of the fee that is given back.
+       */
+      rebate_bps: number;
     };
     /** @description A miner in an order. */
     TopMiner: components["schemas"]["Miner"] & {
@@ -4907,6 +5751,45 @@ export interface operations {
       504: components["responses"]["Unknown"];
     };
   };
+  account_credits: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_FullCredit"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   own_address: {
     parameters: {
       query?: never;
@@ -4970,6 +5853,42 @@ export interface operations {
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
       504: components["responses"]["Unknown"];
+    };
+  };
+  account_commissions: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_DayCommission"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
     };
   };
   contacts: {
@@ -5433,6 +6352,38 @@ export interface operations {
       503: components["responses"]["Unavailable"];
     };
   };
+  account_incentives: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountIncentives"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   make_account_link: {
     parameters: {
       query?: never;
@@ -5785,6 +6736,38 @@ export interface operations {
         };
         content: {
           "application/json": components["schemas"]["RecoveryCodesMade"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  set_referrer: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChoosePayee"];
+      };
+    };
+    responses: {
+      /** @description The account after it */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_AccountIncentives"];
         };
       };
       400: components["responses"]["BadRequest"];
@@ -6510,6 +7493,74 @@ export interface operations {
       503: components["responses"]["Unavailable"];
     };
   };
+  bonuses: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_PastBonus"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  bonus: {
+    parameters: {
+      query?: {
+        /** @description Go on after this row: what `next_after` said. */
+        after?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The last day of its period, counted from the Unix epoch. */
+        day: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_BonusProof"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   connect: {
     parameters: {
       query?: {
@@ -6559,6 +7610,34 @@ export interface operations {
         };
         content: {
           "text/event-stream": string;
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  incentives: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PoolIncentives"];
         };
       };
       400: components["responses"]["BadRequest"];
@@ -6633,7 +7712,9 @@ export interface operations {
           | "rounding"
           | "donations"
           | "fee_budget"
-          | "network_fees_pool";
+          | "network_fees_pool"
+          | "incentives"
+          | "bonus";
         /** @description Nothing older, in milliseconds since the Unix epoch. */
         since_ms?: number;
         /** @description Go on after this entry: what `next_after` said. */
@@ -6761,6 +7842,42 @@ export interface operations {
       503: components["responses"]["Unavailable"];
     };
   };
+  miner_bonuses: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_MinerBonus"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   challenge: {
     parameters: {
       query?: never;
@@ -6790,6 +7907,74 @@ export interface operations {
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
       504: components["responses"]["Unknown"];
+    };
+  };
+  miner_credits: {
+    parameters: {
+      query?: {
+        /** @description Go on before this row: what `next_before` said. */
+        before?: number;
+        /** @description Most rows of the page. */
+        limit?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_DayCredit"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  miner_incentives: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_MinerIncentives"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
     };
   };
   miner_payouts: {
@@ -6858,6 +8043,76 @@ export interface operations {
       404: components["responses"]["NotFound"];
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
+    };
+  };
+  referral: {
+    parameters: {
+      query?: {
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index it names */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_OwnReferral"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  bind_referral: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["BindReferral"];
+      };
+    };
+    responses: {
+      /** @description It is bound */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_OwnReferral"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
     };
   };
   refusals: {
@@ -7189,6 +8444,40 @@ export interface operations {
         };
         content: {
           "application/json": components["schemas"]["At_PageBack_StatementLine"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  statement_csv: {
+    parameters: {
+      query?: {
+        /** @description Only lines below this log index. */
+        before?: number;
+        /** @description The answer must not be older than this log index; the node waits a moment for it, and answers 503 `index_not_reached` when it does not come. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description As of the index in the header */
+      200: {
+        headers: {
+          /** @description Log index the answer was read at. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "text/csv": string;
         };
       };
       400: components["responses"]["BadRequest"];

@@ -14,6 +14,7 @@ mod client;
 mod desk;
 mod factors;
 mod hashing;
+mod incentives;
 mod keys;
 mod passkeys;
 mod profile;
@@ -165,6 +166,10 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         ))
         .routes(routes!(addresses::account_challenge))
         .routes(routes!(addresses::own_address))
+        .routes(routes!(incentives::account_incentives))
+        .routes(routes!(incentives::set_referrer))
+        .routes(routes!(incentives::account_commissions))
+        .routes(routes!(incentives::account_credits))
         .routes(routes!(reset::ask_reset_mail))
         .routes(routes!(reset::reset_password))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))

@@ -22,6 +22,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use crate::dto::block::MinerShare;
 use crate::dto::event;
+use crate::dto::incentive::BonusShare;
 use crate::dto::journal::ProofPart;
 use crate::dto::names::ResetReasonName;
 use crate::dto::pool::Pool;
@@ -47,7 +48,7 @@ Units: names ending in `_atomic` are decimal text in atomic units (1e-8 XEL); wo
 are decimal text in expected hashes; names ending in `_ms` are numbers, in milliseconds (points in \
 time since the Unix epoch); `_bps` are hundredths of a percent; hashes are 64 digits of lower-case \
 hex; ratios are decimal text with six digits, rounded down. A time that has not come and a value \
-that is not known are null.
+that is not known are null. A `day` is one of UTC, counted from the Unix epoch.
 
 Refusals are `application/problem+json` (RFC 9457) with a `code` for programs. Parameters that a path \
 does not know are refused, as is one that is given twice.";
@@ -117,6 +118,7 @@ fn unnamed() -> Vec<(String, RefOr<Schema>)> {
         ProblemCode,
         MinerShare,
         ProofPart,
+        BonusShare,
         event::Hello,
         event::Reset,
         ResetReasonName,

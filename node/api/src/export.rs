@@ -3,7 +3,11 @@
 //!
 //! Each line is one JSON object. Whoever adds up the entries gets the accounts, and whoever adds up
 //! the lines of a miner gets that miner's accounts; `raftpool ledger replay` does both.
+//!
+//! A pool that has ever had incentives also writes their rules before the journal, and after the accounts
+//! what each bonus and credit was computed from.
 
+pub mod incentives;
 pub mod selection;
 
 use std::collections::BTreeMap;
@@ -11,11 +15,14 @@ use std::ops::ControlFlow;
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Account;
+use raftpool_ledger::incentives::CreditPhase;
 use raftpool_ledger::view::{
     self, JournalQuery, LedgerView, MINERS_ACCOUNTS, account_name, entry_kind_name,
 };
 use serde::{Deserialize, Serialize};
 
+use crate::number::Decimal;
+use incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
 use selection::Selection;
 
 /// Entries, lines and miners read at a time.
@@ -23,6 +30,8 @@ const CHUNK: usize = 1_000;
 
 /// The form of these lines; it changes when a reader has to know.
 pub const EXPORT_FORMAT: u32 = 1;
+/// The form with the lines of incentives, which only a pool that has ever had any writes.
+pub const EXPORT_FORMAT_INCENTIVES: u32 = 2;
 
 /// Atomic units by name of the account, as decimal text with a sign.
 pub type Amounts = BTreeMap<String, String>;
@@ -38,7 +47,7 @@ pub fn miners_accounts() -> [&'static str; 4] {
 pub enum ExportRow {
     /// The first line: what the rest is.
     Head {
-        /// [`EXPORT_FORMAT`].
+        /// [`EXPORT_FORMAT`] or [`EXPORT_FORMAT_INCENTIVES`].
         format: u32,
         /// Name of the chain's network.
         network: String,
@@ -51,7 +60,12 @@ pub enum ExportRow {
         /// Whether only a part of the journal follows, without the balances at the end.
         #[serde(default)]
         is_selection: bool,
+        /// The day whose daily run is under way.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        unfinished_day: Option<u64>,
     },
+    /// A change of the rules of incentives.
+    Rules(RulesRow),
     /// A balanced change of accounts.
     Entry {
         /// Log index of its command; of the first one, where an hour's paid work is gathered.
@@ -68,6 +82,9 @@ pub enum ExportRow {
         block_number: Option<u64>,
         /// The payout it is about.
         payout_id: Option<u64>,
+        /// The day that it credits, or the last one of the period of its bonus.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        day: Option<u64>,
         /// Changes by account.
         amounts: Amounts,
     },
@@ -86,12 +103,21 @@ pub enum ExportRow {
         /// Their score, in 2^-64 of the expected work of a block; decimal text.
         #[serde(default)]
         score: String,
+        /// The fee that counts for the miner's next credit.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        fee_atomic: Option<Decimal>,
     },
     /// What every account holds in the end.
     Accounts {
         /// Amounts by account; those from outside are below zero.
         amounts: Amounts,
     },
+    /// The bonus of a period.
+    Bonus(BonusRow),
+    /// One miner's part of the bonus before it.
+    BonusPart(BonusPartRow),
+    /// What came of one day for the miner that follows.
+    Credit(CreditRow),
     /// What one miner has in the end.
     Miner {
         /// The miner's address.
@@ -112,22 +138,33 @@ pub fn export(
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<(), StateError> {
     let settings = view.settings()?.unwrap_or_default();
+    let (mut rules, run) = (incentives::rules(view)?, view.credit_run()?);
     let head = ExportRow::Head {
-        format: EXPORT_FORMAT,
+        format: match rules.is_empty() {
+            true => EXPORT_FORMAT,
+            false => EXPORT_FORMAT_INCENTIVES,
+        },
         network: settings.network,
         pool_address: settings.pool_address,
         index: view.index()?,
         digest: hex::encode(view.digest()?),
         is_selection: !selection.is_all(),
+        unfinished_day: (run.phase != CreditPhase::Done).then_some(run.day),
     };
-    if emit(head).is_break() || export_journal(view, selection, emit)?.is_break() {
+    if !selection.is_all() {
+        rules.clear();
+    }
+    let begun = [head].into_iter().chain(rules).try_for_each(&mut *emit);
+    if begun.is_break() || export_journal(view, selection, emit)?.is_break() {
         return Ok(());
     }
     if !selection.is_all() {
         return Ok(());
     }
     let amounts = accounts(&view.accounts()?);
-    if emit(ExportRow::Accounts { amounts }).is_break() {
+    if emit(ExportRow::Accounts { amounts }).is_break()
+        || incentives::export_bonuses(view, emit)?.is_break()
+    {
         return Ok(());
     }
     export_miners(view, emit)
@@ -206,6 +243,7 @@ fn line_row(entry: &view::JournalEntry, line: view::JournalLine) -> ExportRow {
             0 => String::new(),
             score => score.to_string(),
         },
+        fee_atomic: (line.fee_atomic > 0).then(|| line.fee_atomic.into()),
     }
 }
 
@@ -229,11 +267,12 @@ fn export_miners(
             ];
             let own = own.into_iter().filter(|(_, amount)| *amount > 0);
             let amounts = own.map(|(account, amount)| (name(account), amount.to_string()));
+            let credits = incentives::credits(view, &miner.address)?.into_iter();
             let row = ExportRow::Miner {
                 miner: miner.address,
                 amounts: amounts.collect(),
             };
-            if emit(row).is_break() {
+            if credits.chain([row]).try_for_each(&mut *emit).is_break() {
                 return Ok(());
             }
         }
@@ -249,6 +288,7 @@ fn entry_row(entry: &view::JournalEntry) -> ExportRow {
         reason: entry.reason.clone(),
         block_number: entry.block_number,
         payout_id: entry.payout_id,
+        day: entry.day,
         amounts: named(&entry.amounts),
     }
 }

@@ -49,6 +49,7 @@ mod owners;
 mod private;
 mod proposing;
 mod rates;
+mod referral_code;
 mod router;
 mod routes;
 mod site;

@@ -4,6 +4,7 @@
 
 mod blocks;
 mod books;
+mod incentives;
 mod miners;
 mod owners;
 mod pool;
@@ -11,3 +12,4 @@ mod status;
 mod workers;
 
 pub(crate) use blocks::Whose;
+pub(crate) use incentives::Today;

@@ -8,6 +8,7 @@ mod books;
 mod connect;
 mod downloads;
 mod events;
+mod incentives;
 mod incidents;
 mod miners;
 mod network;
@@ -54,6 +55,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(miners::refusals))
         .routes(routes!(miners::miner_payouts))
         .routes(routes!(books::statement))
+        .routes(routes!(downloads::statement_csv))
         .routes(routes!(series::miner_series))
         .routes(routes!(blocks::blocks))
         .routes(routes!(blocks::block))
@@ -62,6 +64,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(payouts::payouts))
         .routes(routes!(payouts::payout))
         .routes(routes!(events::events))
+        .merge(incentives::resources())
         .merge(owners::resources())
         .merge(accounts::resources())
         .merge(groups::resources())

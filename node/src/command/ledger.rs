@@ -36,7 +36,8 @@ pub(crate) enum LedgerCommand {
     Export(ExportArgs),
     /// Add up an export in JSON lines, and compare it with the balances at its end
     ///
-    /// Exit code 1 when anything does not add up. Needs no node and no configuration.
+    /// Rebates, commissions and bonuses are computed again. Exit code 1 when anything does not add up.
+    /// Needs no node and no configuration.
     Replay {
         /// The export; standard input when not given
         file: Option<PathBuf>,

@@ -13,7 +13,7 @@ use raftpool_secrets::{Purpose, password};
 
 use super::keys::text_of;
 use super::sessions::{NewSession, logged_out};
-use super::{Caller, Entrance, Visit, addresses, name_of, random_id, reset, short_id};
+use super::{Caller, Entrance, Visit, addresses, incentives, name_of, random_id, reset, short_id};
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
     AccountSecurity, AccountService, AccountServiceState, AccountSession, LoggedIn,
@@ -167,6 +167,7 @@ pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Respo
             security: security(caller),
             groups: groups::exported(view, &caller.record)?,
             notices: notices::exported(view, &caller.record)?,
+            incentives: incentives::exported(view, caller)?,
         })
     });
     let mut response = not_kept(read.await?);

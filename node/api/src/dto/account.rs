@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::incentive::ExportedIncentives;
 use super::miner::MinerDetail;
 
 /// Whether accounts can be used here, and how.
@@ -409,4 +410,6 @@ pub struct AccountExport {
     pub groups: serde_json::Value,
     /// Contacts, settings and history of notices.
     pub notices: serde_json::Value,
+    /// Standing, referrals, code and commissions.
+    pub incentives: ExportedIncentives,
 }

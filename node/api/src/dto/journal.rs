@@ -29,6 +29,8 @@ pub struct Entry {
     pub block_number: Option<u64>,
     /// The payout it is about; null when it is about none.
     pub payout_id: Option<u64>,
+    /// The day that it credits, or the last one of the period of its bonus; null for other kinds.
+    pub day: Option<u64>,
     /// Changes by account, in atomic units with a sign; their sum is zero.
     pub amounts: BTreeMap<String, String>,
 }
@@ -49,6 +51,9 @@ pub struct StatementLine {
     /// score)`: the rewards of that hour's blocks less the fee, for FPPS with the published average
     /// of fees. Null where no work was paid at once.
     pub paid_per_block_atomic: Option<Decimal>,
+    /// The fee that was taken before, which counts for the day's credit; null where there was none, or
+    /// the pool gave nothing back of fees.
+    pub fee_atomic: Option<Decimal>,
 }
 
 /// How a block's amount is shared, with all that is needed to compute it again.
@@ -127,6 +132,7 @@ impl From<view::JournalEntry> for Entry {
             last_time_ms: entry.last_time_ms,
             block_number: entry.block_number,
             payout_id: entry.payout_id,
+            day: entry.day,
             amounts: named(&entry.amounts),
         }
     }
@@ -140,6 +146,7 @@ impl From<(view::JournalEntry, view::JournalLine)> for StatementLine {
             paid_per_block_atomic: paid_per_block_atomic(&line),
             shares: line.shares,
             score: line.score.into(),
+            fee_atomic: (line.fee_atomic > 0).then(|| line.fee_atomic.into()),
         }
     }
 }

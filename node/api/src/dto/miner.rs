@@ -25,7 +25,7 @@ pub struct Miner {
     pub paid_atomic: Decimal,
     /// Network fees borne on payouts, ever.
     pub network_fees_atomic: Decimal,
-    /// Credited from settled blocks, ever.
+    /// Credited for work and as rebates, commissions and bonuses, ever.
     pub earned_atomic: Decimal,
     /// Part of the PPLNS window; null while the window is empty.
     pub window_share: Option<String>,
@@ -60,7 +60,7 @@ pub struct MinerDetail {
     /// expected to; null before the first block.
     pub if_block_now_atomic: Option<Decimal>,
     /// What its work of the last hour brings in a day on average, by the difficulty and the amount of
-    /// the newest block and the fee of its scheme; null before the first block.
+    /// the newest block and the fee of its scheme before any rebate; null before the first block.
     pub estimated_day_atomic: Option<Decimal>,
 }
 

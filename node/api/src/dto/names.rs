@@ -1,7 +1,9 @@
 //! The closed sets of words in answers: those of the API itself, and those whose words the ledger
 //! gives.
 
-use raftpool_ledger::command::{NetworkFeePayer, Registration, Role as OperatorRole, Scheme};
+use raftpool_ledger::command::{
+    BonusPeriod, NetworkFeePayer, Registration, Role as OperatorRole, Scheme,
+};
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::series::Step;
@@ -238,6 +240,8 @@ words_of_the_ledger! {
     RegistrationName of Registration:
         [Registration::Open, Registration::Approved, Registration::Closed].into_iter(),
         registration_name;
+    /// After which a bonus is paid: a week from Monday to Sunday, or a month of the calendar, in UTC.
+    BonusPeriodName of BonusPeriod: [BonusPeriod::Week, BonusPeriod::Month].into_iter(), period_name;
 }
 
 /// Where a found block stands.
@@ -267,7 +271,7 @@ pub type WorkerStateName = Word<WorkerState>;
 /// What a node does in the cluster.
 pub type RoleName = Word<Role>;
 
-const ENTRY_KINDS: [EntryKind; 12] = [
+const ENTRY_KINDS: [EntryKind; 15] = [
     EntryKind::BlockFound,
     EntryKind::BlockSettled,
     EntryKind::BlockDistributed,
@@ -280,6 +284,9 @@ const ENTRY_KINDS: [EntryKind; 12] = [
     EntryKind::PayoutAbandoned,
     EntryKind::PayoutReconciled,
     EntryKind::FundsMoved,
+    EntryKind::RebatesPaid,
+    EntryKind::CommissionsPaid,
+    EntryKind::BonusPaid,
 ];
 
 /// Name of whoever bears the network fee, as in the configuration.
@@ -305,6 +312,13 @@ fn registration_name(registration: Registration) -> &'static str {
         Registration::Open => "open",
         Registration::Approved => "approved",
         Registration::Closed => "closed",
+    }
+}
+
+fn period_name(period: BonusPeriod) -> &'static str {
+    match period {
+        BonusPeriod::Week => "week",
+        BonusPeriod::Month => "month",
     }
 }
 

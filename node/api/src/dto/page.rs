@@ -1,6 +1,7 @@
 //! Pages of lists.
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::incentives::Bonus;
 use raftpool_ledger::view::{self, Audit};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -106,6 +107,12 @@ impl Numbered for view::Block {
 impl Numbered for view::Payout {
     fn number(&self) -> u64 {
         self.id
+    }
+}
+
+impl Numbered for Bonus {
+    fn number(&self) -> u64 {
+        self.period.last_day
     }
 }
 

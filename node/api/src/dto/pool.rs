@@ -78,6 +78,9 @@ pub struct PoolSettings {
     pub payout_daily_limit_atomic: Option<Decimal>,
     /// Who bears the network fee of payouts: "miners" or "pool".
     pub network_fee_payer: FeePayer,
+    /// Whether there are rebates, referrals or a bonus: `/api/v1/incentives`.
+    #[serde(default)]
+    pub has_incentives: bool,
 }
 
 /// One way of sharing rewards.
@@ -147,6 +150,12 @@ pub struct Accounts {
     pub reserve_atomic: Decimal,
     /// What the pool set aside for the network's fee of the open payout.
     pub fee_budget_atomic: Decimal,
+    /// What is set aside of fees until the daily run has paid rebates and commissions.
+    #[serde(default)]
+    pub incentives_atomic: Decimal,
+    /// The pot of the next bonus.
+    #[serde(default)]
+    pub bonus_atomic: Decimal,
     /// Remainders of divisions.
     pub rounding_atomic: Decimal,
     /// What the pool gives away.
@@ -202,6 +211,7 @@ impl From<Settings> for PoolSettings {
         });
         Self {
             schemes: schemes.collect(),
+            has_incentives: settings.incentives.is_some(),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,
@@ -255,6 +265,8 @@ impl From<view::Accounts> for Accounts {
             pool_fees_atomic: accounts.pool_fees_atomic().into(),
             reserve_atomic: accounts.reserve_atomic.into(),
             fee_budget_atomic: accounts.fee_budget_atomic.into(),
+            incentives_atomic: accounts.incentives_atomic.into(),
+            bonus_atomic: accounts.bonus_atomic.into(),
             rounding_atomic: accounts.rounding_atomic.into(),
             donations_atomic: accounts.donations_atomic.into(),
             pool_fees_by_scheme_atomic: by_scheme

@@ -11,6 +11,9 @@ use crate::json::to_text;
 /// Most changes of one read. A pool that was looked away from for longer is looked at anew.
 pub(super) const CHANGES_MAX: usize = 200;
 
+/// Most entries that one read looks at: a daily run may write thousands, none of which is a change.
+const ENTRIES_MAX: usize = 10_000;
+
 /// Entries of the journal read at a time.
 const CHUNK: usize = 100;
 
@@ -32,14 +35,14 @@ pub(super) struct Change {
 }
 
 /// What happened after the command of an index, in the order of the log; nothing when it is more than
-/// [`CHANGES_MAX`].
+/// [`CHANGES_MAX`], or lies behind [`ENTRIES_MAX`] entries.
 pub(super) fn changes_after(
     view: &LedgerView<'_>,
     index: u64,
 ) -> Result<Option<Vec<Change>>, StateError> {
     let mut changes = Vec::new();
     let mut after = (index, EntryKind::EntryUnspecified);
-    loop {
+    for _ in 0..ENTRIES_MAX / CHUNK {
         let entries = view.journal(JournalQuery::After(Some(after)), CHUNK)?;
         let is_last = entries.len() < CHUNK;
         for entry in entries {
@@ -63,6 +66,7 @@ pub(super) fn changes_after(
             return Ok(Some(changes));
         }
     }
+    Ok(None)
 }
 
 fn block_change(

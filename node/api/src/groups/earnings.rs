@@ -161,11 +161,16 @@ impl<'a> Credits<'a> {
     }
 }
 
-/// What comes back from a payout, or from an operator, is no worker's earning.
+/// What comes back from a payout, from an operator, or of the fees of referred miners, is no worker's
+/// earning.
 fn earned(entry: &JournalEntry, line: &JournalLine) -> u64 {
     let is_for_work = matches!(
         entry.kind,
-        EntryKind::BlockSettled | EntryKind::BlockDistributed | EntryKind::WorkPaid
+        EntryKind::BlockSettled
+            | EntryKind::BlockDistributed
+            | EntryKind::WorkPaid
+            | EntryKind::RebatesPaid
+            | EntryKind::BonusPaid
     );
     let amount = line.amounts.get(&Account::Mature).filter(|_| is_for_work);
     amount.map_or(0, |amount| u64::try_from(*amount).unwrap_or(0))

@@ -1,4 +1,5 @@
-//! What a path names: a miner, a worker, a block, a payout, a token. Each is read and described here.
+//! What a path names: a miner, a worker, a block, a payout, a bonus, a token. Each is read and described
+//! here.
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
@@ -98,6 +99,11 @@ places! {
         /// The payout's id.
         id: u64::form(),
     }
+    /// One bonus.
+    OfBonus: String as u64 = day {
+        /// The last day of its period, counted from the Unix epoch.
+        day: u64::form(),
+    }
     /// One token: of whom, and its id.
     OfToken: (String, String) as (String, Vec<u8>) = token {
         /// The miner's address.
@@ -139,12 +145,20 @@ fn hash(text: String) -> Result<[u8; 32], Problem> {
 }
 
 fn payout(text: String) -> Result<u64, Problem> {
+    number("a payout id", &text)
+}
+
+fn day(text: String) -> Result<u64, Problem> {
+    number("a day, counted from 1970,", &text)
+}
+
+fn number(what: &str, text: &str) -> Result<u64, Problem> {
     let is_number = text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| is_number).ok_or_else(|| {
-        let given = shorten(&text);
+        let given = shorten(text);
         Problem::new(
             problem::BAD_PATH,
-            format!("a payout id is a number; \"{given}\" is not"),
+            format!("{what} is a number; \"{given}\" is not"),
         )
     })
 }

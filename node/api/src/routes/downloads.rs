@@ -9,12 +9,14 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use raftpool_ledger::view::{JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name};
 
 use super::miners::rewards_of;
 use crate::app::App;
 use crate::dto::payout::MinerPayout;
-use crate::parameters::Asked;
+use crate::export::miners_accounts;
 use crate::parameters::places::{Named, OfMiner};
+use crate::parameters::{Asked, takes};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::reading::At;
 use crate::spreadsheet::TableWriter;
@@ -104,6 +106,57 @@ pub(crate) async fn payouts_csv(
         "transfer_atomic",
     ];
     table("payouts", index, &head, &value)
+}
+
+takes! {
+    /// Where a statement ends.
+    Older {
+        /// Only lines below this log index.
+        before: Option<u64>,
+    }
+}
+
+/// A miner's statement as CSV, the newest 10,000 lines.
+///
+/// The last columns are the changes of its accounts; `mature` is the balance. Amounts are atomic units,
+/// times milliseconds since the Unix epoch.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/statement.csv",
+    tag = "books",
+    params(OfMiner, Older),
+    responses((
+        status = 200,
+        description = "As of the index in the header",
+        body = String,
+        content_type = "text/csv"
+    ))
+)]
+pub(crate) async fn statement_csv(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked<Older>,
+) -> Result<Response, Problem> {
+    let Older { before } = asked.by;
+    let row = |(entry, line): (JournalEntry, JournalLine)| {
+        (
+            (entry.index, entry_kind_name(entry.kind), entry.time_ms),
+            (entry.block_number, entry.payout_id, entry.day),
+            (line.fee_atomic > 0).then_some(line.fee_atomic),
+            MINERS_ACCOUNTS.map(|account| line.amounts.get(&account).copied()),
+        )
+    };
+    let found = app
+        .downloads
+        .about_miner(asked.min_index, address, move |view, address| {
+            let lines = view.statement(address, before, ROWS_MAX)?;
+            Ok(lines.into_iter().map(row).collect::<Vec<_>>())
+        });
+    let At { index, value, .. } = found.await?;
+    let mut head = vec!["index", "kind", "time_ms"];
+    head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
+    head.extend(miners_accounts());
+    table("statement", index, &head, &value)
 }
 
 /// One payout in the table.

@@ -12,6 +12,7 @@ use utoipa_axum::routes;
 
 use super::asking::Answer;
 use crate::app::App;
+use crate::dto::incentive::{BindReferral, OwnReferral};
 use crate::dto::owner::{
     ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerChallenge, OwnerSettings,
     SessionOpened, SetLabel,
@@ -24,7 +25,9 @@ use crate::parameters::Asked;
 use crate::parameters::places::{Named, OfMiner, OfToken, OfWorker};
 use crate::private::{Given, created, done, not_kept, of_body};
 use crate::problem::{self, Problem};
+use crate::readers::Today;
 use crate::reading::At;
+use crate::referral_code;
 
 /// Most bytes of a body.
 const BODY_BYTES_MAX: usize = 4_096;
@@ -39,6 +42,7 @@ pub(super) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(set_label))
         .routes(routes!(make_token))
         .routes(routes!(revoke_token))
+        .routes(routes!(referral, bind_referral))
         .layer(axum::extract::DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
@@ -263,6 +267,65 @@ async fn revoke_token(
         ..ChangeByOwner::default()
     };
     Ok(done(owners::change(&app, &session, change).await?))
+}
+
+/// Whether the address was referred, until when, and what that has brought its referrer.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/referral",
+    tag = "owners",
+    params(OfMiner),
+    responses((status = 200, description = "As of the index it names", body = At<OwnReferral>)),
+    security(("session" = []))
+)]
+async fn referral(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    read_referral(&app, session, asked.min_index).await
+}
+
+/// Binds the address to a referral code, once.
+///
+/// It costs the address nothing: the commission is a part of the pool's fee.
+#[utoipa::path(
+    put,
+    path = "/api/v1/miners/{address}/referral",
+    tag = "owners",
+    params(OfMiner),
+    request_body = BindReferral,
+    responses((status = 200, description = "It is bound", body = At<OwnReferral>)),
+    security(("session" = []))
+)]
+async fn bind_referral(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    _: Asked,
+    request: Parts,
+    body: Given<BindReferral>,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = ChangeByOwner {
+        referral_code: referral_code::read(&of_body(body)?.code)?,
+        ..ChangeByOwner::default()
+    };
+    let index = owners::change(&app, &session, change).await?;
+    read_referral(&app, session, Some(index)).await
+}
+
+async fn read_referral(
+    app: &App,
+    session: Session,
+    min_index: Option<u64>,
+) -> Result<Response, Problem> {
+    let now_ms = app.clock.now_ms();
+    let read = app.private.read(min_index, move |view| {
+        Today::read(view, now_ms)?.referral(&session.miner)
+    });
+    Ok(not_kept(read.await?))
 }
 
 fn change_of(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use anyhow::{Context, ensure};
+use raftpool_ledger::testing::finalize_version;
 use serde_json::{Map, Value};
 
+use crate::incentives::{SUNDAY, pass_days, rules, set_rules};
 use crate::support::{ALICE, TestPool};
 
 /// What strangers send: absurd numbers, pieces of other languages, bytes that are no text.
@@ -197,6 +199,7 @@ fn good_value(name: &str) -> String {
     match name {
         "address" => ALICE.into(),
         "worker" => "garage".into(),
+        "day" => SUNDAY.to_string(),
         "hash" => "01".repeat(32),
         "id" | "group" | "contact" | "token" => "1".into(),
         other => panic!("no value for the part {other} of a path; name one here"),
@@ -223,6 +226,10 @@ fn good_path(template: &str, operation: &Value) -> String {
 async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result<()> {
     let contract = Contract::read()?;
     let pool = TestPool::filled().await?;
+    pool.propose(finalize_version(1))?;
+    set_rules(&pool, Some(rules()))?;
+    pool.settle_block(4, 1_000_000)?;
+    pass_days(&pool, 3)?;
     pool.record_block_worth(9, 1_000_000)?;
     let mut tried = 0;
     for (method, template, operation) in contract.operations() {

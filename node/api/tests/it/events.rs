@@ -5,6 +5,8 @@ use std::hash::{BuildHasher, Hasher};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
+use raftpool_ledger::command::Account;
+use raftpool_ledger::testing::move_funds;
 use reqwest::Response;
 use serde_json::{Value, json};
 
@@ -248,6 +250,21 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
         nodes.last().expect("nodes").data["items"][0]["role"],
         "leader"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyhow::Result<()> {
+    let pool = TestPool::empty().await?;
+    pool.set_up()?;
+    for _ in 0..10_001 {
+        pool.propose(move_funds(Account::Deposits, Account::Reserve, 1))?;
+    }
+    for (last_id, is_reset) in [("1", true), ("100", false)] {
+        let mut client = Client::open(&pool, "pool,blocks", Some(last_id)).await?;
+        let events = client.until("pool").await?;
+        assert_eq!(events[1].name == "reset", is_reset);
+    }
     Ok(())
 }
 

@@ -15,6 +15,7 @@ mod events;
 mod groups;
 mod health;
 mod hostile;
+mod incentives;
 mod lateness;
 mod limits;
 mod manners;

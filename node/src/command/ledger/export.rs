@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
 use raftpool_api::TableWriter;
-use raftpool_api::dto::export::{Amounts, ExportRow, export, miners_accounts};
+use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, export, miners_accounts};
 use raftpool_api::dto::selection::Selection;
 use raftpool_api::paths::{self, Get};
 use raftpool_chain::{Address, Network};
@@ -22,6 +22,24 @@ use crate::admin_client::{AdminClient, is_not_running};
 use crate::config::{Config, environment};
 use crate::files::WholeFile;
 use crate::output::{Output, is_closed};
+
+/// Of CSV; the last two only in a pool that has ever had incentives.
+const COLUMNS: [&str; 14] = [
+    "index",
+    "kind",
+    "time_ms",
+    "author",
+    "reason",
+    "block_number",
+    "payout_id",
+    "miner",
+    "account",
+    "amount_atomic",
+    "shares",
+    "score",
+    "day",
+    "fee_atomic",
+];
 
 /// What to export, and how.
 #[derive(Debug, Args)]
@@ -184,7 +202,7 @@ fn question(selection: &Selection) -> Get<()> {
     question
 }
 
-/// The last entry's fields that its lines repeat in CSV.
+/// The last entry's fields that its lines repeat in CSV, and how many columns these have.
 #[derive(Default)]
 struct Of {
     time_ms: u64,
@@ -192,6 +210,8 @@ struct Of {
     reason: String,
     block: String,
     payout: String,
+    day: String,
+    columns: usize,
 }
 
 enum RowWriter {
@@ -230,22 +250,11 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
     let number =
         |number: &Option<u64>| number.map_or_else(String::new, |number| number.to_string());
     match row {
-        ExportRow::Head { .. } => csv
-            .write_record([
-                "index",
-                "kind",
-                "time_ms",
-                "author",
-                "reason",
-                "block_number",
-                "payout_id",
-                "miner",
-                "account",
-                "amount_atomic",
-                "shares",
-                "score",
-            ])
-            .context("write the export"),
+        ExportRow::Head { format, .. } => {
+            of.columns = COLUMNS.len() - if *format == EXPORT_FORMAT { 2 } else { 0 };
+            let names = COLUMNS.into_iter().take(of.columns);
+            csv.write_record(names).context("write the export")
+        }
         ExportRow::Entry {
             index,
             kind,
@@ -254,6 +263,7 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
             reason,
             block_number,
             payout_id,
+            day,
             amounts,
         } => {
             *of = Of {
@@ -262,15 +272,15 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
                 reason: reason.clone(),
                 block: number(block_number),
                 payout: number(payout_id),
+                day: number(day),
+                columns: of.columns,
             };
             // The lines of the miners have the rest.
             let of_pool = |account: &str| !miners_accounts().contains(&account);
             let line = CsvLine {
                 index: *index,
                 kind,
-                miner: "",
-                shares: 0,
-                score: "",
+                ..CsvLine::default()
             };
             write_amounts(csv, of, &line, amounts, of_pool)
         }
@@ -281,6 +291,7 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
             amounts,
             shares,
             score,
+            fee_atomic,
         } => {
             let line = CsvLine {
                 index: *index,
@@ -288,21 +299,24 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
                 miner,
                 shares: *shares,
                 score,
+                fee: fee_atomic.map_or_else(String::new, |fee| fee.to_string()),
             };
             write_amounts(csv, of, &line, amounts, |_| true)
         }
-        // What is held in the end is the sum of the lines.
-        ExportRow::Accounts { .. } | ExportRow::Miner { .. } => Ok(()),
+        // What is held in the end is the sum of the lines, and the other rows change no account.
+        _ => Ok(()),
     }
 }
 
 /// What the rows of all accounts of an entry, or of a miner's part of it, have in common.
+#[derive(Default)]
 struct CsvLine<'a> {
     index: u64,
     kind: &'a str,
     miner: &'a str,
     shares: u64,
     score: &'a str,
+    fee: String,
 }
 
 fn write_amounts(
@@ -318,11 +332,12 @@ fn write_amounts(
         shares => shares.to_string(),
     };
     for (account, amount) in amounts.iter().filter(|(account, _)| is_wanted(account)) {
-        csv.write_record([
+        let cells: [&str; COLUMNS.len()] = [
             &index, line.kind, &time_ms, &of.author, &of.reason, &of.block, &of.payout, line.miner,
-            account, amount, &shares, line.score,
-        ])
-        .context("write the export")?;
+            account, amount, &shares, line.score, &of.day, &line.fee,
+        ];
+        csv.write_record(cells.into_iter().take(of.columns))
+            .context("write the export")?;
     }
     Ok(())
 }
@@ -352,6 +367,32 @@ fn time_ms(text: &str) -> Result<u64, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_table_of_a_pool_with_incentives_has_day_and_fee() {
+        const EXPORT: &str = r#"{"row":"head","format":FORMAT,"network":"","pool_address":"","index":9,"digest":""}
+{"row":"entry","index":2,"kind":"k","time_ms":1,"author":"","reason":"","day":7,"amounts":{"bonus":"-9"}}
+{"row":"line","index":2,"kind":"k","miner":"a","amounts":{"mature":"9"},"shares":0,"fee_atomic":"3"}"#;
+        let directory = tempfile::tempdir().unwrap();
+        for (format, ends) in [
+            ("1", ["shares,score", "bonus,-9,,", "mature,9,,"]),
+            (
+                "2",
+                ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"],
+            ),
+        ] {
+            let file = directory.path().join(format);
+            let out = Out::File(WholeFile::replacing(&file).unwrap());
+            let mut writer = RowWriter::new(ExportFormat::Csv, out);
+            for line in EXPORT.replace("FORMAT", format).lines() {
+                writer.write(&serde_json::from_str(line).unwrap()).unwrap();
+            }
+            writer.finish().unwrap();
+            let table = std::fs::read_to_string(file).unwrap();
+            let is_there = |end| table.contains(&format!("{end}\n"));
+            assert!(ends.into_iter().all(is_there), "{table}");
+        }
+    }
 
     #[test]
     fn times_are_read_as_people_and_exports_write_them() {

@@ -1,5 +1,7 @@
 //! `raftpool ledger replay`
 
+mod incentives;
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufRead, BufReader, stdin};
@@ -7,7 +9,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
-use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, miners_accounts};
+use raftpool_api::dto::export::{
+    Amounts, EXPORT_FORMAT, EXPORT_FORMAT_INCENTIVES, ExportRow, miners_accounts,
+};
+
+use incentives::Recount;
 
 pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
     let lines: Box<dyn BufRead> = match file {
@@ -67,11 +73,13 @@ struct Replay {
     miners: BTreeMap<String, Sums>,
     held: Option<Sums>,
     held_by_miners: BTreeMap<String, Sums>,
+    incentives: Recount,
     problems: Vec<String>,
 }
 
 impl Replay {
     fn add(&mut self, row: ExportRow) -> anyhow::Result<()> {
+        self.incentives.add(&row);
         match row {
             ExportRow::Head {
                 format,
@@ -85,8 +93,9 @@ impl Replay {
                      export without an account, a miner, a block, a payout or a time"
                 );
                 ensure!(
-                    format == EXPORT_FORMAT,
-                    "the export has format {format}; this program reads {EXPORT_FORMAT}"
+                    matches!(format, EXPORT_FORMAT | EXPORT_FORMAT_INCENTIVES),
+                    "the export has format {format}; this program reads {EXPORT_FORMAT} and \
+                     {EXPORT_FORMAT_INCENTIVES}"
                 );
                 self.has_head = true;
                 println!("the books at log index {index}");
@@ -114,6 +123,10 @@ impl Replay {
             ExportRow::Miner { miner, amounts } => {
                 self.held_by_miners.insert(miner, read(&amounts)?);
             }
+            ExportRow::Rules(_)
+            | ExportRow::Bonus(_)
+            | ExportRow::BonusPart(_)
+            | ExportRow::Credit(_) => {}
         }
         Ok(())
     }
@@ -146,6 +159,7 @@ impl Replay {
                 ));
             }
         }
+        self.problems.extend(self.incentives.finish());
         Ok(self.problems)
     }
 }
@@ -265,12 +279,12 @@ mod tests {
                 .contains("part of the journal")
         );
         assert!(problems("").unwrap_err().to_string().contains("no export"));
-        let newer = EXPORT.replacen("\"format\":1", "\"format\":2", 1);
+        let newer = EXPORT.replacen("\"format\":1", "\"format\":3", 1);
         assert!(
             problems(&newer)
                 .unwrap_err()
                 .to_string()
-                .contains("format 2")
+                .contains("format 3")
         );
     }
 }

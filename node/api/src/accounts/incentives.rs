@@ -1,0 +1,138 @@
+//! What only an account knows of incentives: where its addresses stand together, and its referrals.
+
+use axum::response::Response;
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::SetReferrer;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::incentives::{Credit, day_of};
+use raftpool_ledger::users::followed;
+use raftpool_ledger::view::LedgerView;
+
+use super::addresses::canonical;
+use super::{Caller, bad_field};
+use crate::dto::PageBack;
+use crate::dto::incentive::{
+    AccountIncentives, ChoosePayee, DayCommission, ExportedIncentives, FullCredit,
+};
+use crate::parameters::Asked;
+use crate::parameters::places::{Named, OfMiner};
+use crate::parameters::shared::BackInTime;
+use crate::private::{Given, not_kept, of_body};
+use crate::problem::Problem;
+use crate::readers::Today;
+use crate::reading::At;
+use crate::referral_code;
+use crate::typed::without_blanks;
+
+/// Most days with a commission in the export of an account.
+const DAYS_EXPORTED_MAX: usize = 10_000;
+
+/// Where the addresses of the account stand together, and what its referral code has brought.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/incentives",
+    tag = "accounts",
+    responses((status = 200, description = "As of the index it names", body = At<AccountIncentives>)),
+    security(("account" = []))
+)]
+pub(super) async fn account_incentives(asked: Asked, caller: Caller) -> Result<Response, Problem> {
+    caller.no_link()?;
+    Ok(not_kept(caller.read_own(asked.min_index, read).await?))
+}
+
+/// Says which address gets the account's commissions.
+///
+/// The first time this makes the account's referral code, which it keeps.
+#[utoipa::path(
+    put,
+    path = "/api/v1/account/referrer",
+    tag = "accounts",
+    request_body = ChoosePayee,
+    responses((status = 200, description = "The account after it", body = At<AccountIncentives>)),
+    security(("cookie" = []))
+)]
+pub(super) async fn set_referrer(
+    _: Asked,
+    caller: Caller,
+    body: Given<ChoosePayee>,
+) -> Result<Response, Problem> {
+    let issuer = &*caller.desk.issuer;
+    let payee = issuer.canonical_address(&without_blanks(&of_body(body)?.payee));
+    let referrer = SetReferrer {
+        payee: payee.map_err(|error| bad_field("payee", error))?,
+        code: referral_code::make(issuer),
+    };
+    let index = caller.change(Change::SetReferrer(referrer)).await?;
+    Ok(not_kept(caller.read_own(Some(index), read).await?))
+}
+
+/// The account's commissions by day, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/commissions",
+    tag = "accounts",
+    params(BackInTime),
+    responses((status = 200, description = "As of the index it names", body = At<PageBack<DayCommission>>)),
+    security(("account" = []))
+)]
+pub(super) async fn account_commissions(
+    asked: Asked<BackInTime>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.no_link()?;
+    let BackInTime { before, limit } = asked.by;
+    let read = caller.read_own(asked.min_index, move |view, caller| {
+        let rows = view.commissions(caller.user, before, limit + 1)?;
+        Ok(PageBack::new(
+            rows,
+            limit,
+            |row| row.day,
+            DayCommission::from,
+        ))
+    });
+    Ok(not_kept(read.await?))
+}
+
+/// The credits of an address that the account owns, in full, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/addresses/{address}/credits",
+    tag = "accounts",
+    params(OfMiner, BackInTime),
+    responses((status = 200, description = "As of the index it names", body = At<PageBack<FullCredit>>)),
+    security(("account" = []))
+)]
+pub(super) async fn account_credits(
+    Named(address): Named<OfMiner>,
+    asked: Asked<BackInTime>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.no_link()?;
+    let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
+    let read = caller.read_own(asked.min_index, move |view, caller| {
+        let Some(owned) = followed(&caller.record, &miner).filter(|each| each.is_owned) else {
+            return Ok(None);
+        };
+        // The joint figures of earlier days are those of another account.
+        let row = |credit: Credit| FullCredit::new(credit, credit.day >= day_of(owned.since_ms));
+        let credits = view.credits(&miner, before, limit + 1)?;
+        Ok(Some(PageBack::new(credits, limit, |row| row.day, row)))
+    });
+    let not_owned = || format!("the account does not own {address}");
+    Ok(not_kept(read.await?.or_not_found(not_owned)?))
+}
+
+pub(super) fn exported(
+    view: &LedgerView<'_>,
+    caller: &Caller,
+) -> Result<ExportedIncentives, StateError> {
+    let commissions = view.commissions(caller.user, None, DAYS_EXPORTED_MAX)?;
+    Ok(ExportedIncentives {
+        account: read(view, caller)?,
+        commissions: commissions.into_iter().map(DayCommission::from).collect(),
+    })
+}
+
+fn read(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountIncentives, StateError> {
+    Today::read(view, caller.now_ms)?.account(&caller.record)
+}

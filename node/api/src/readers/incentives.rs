@@ -1,0 +1,283 @@
+//! The rules of incentives, and where miners and accounts stand by them.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::{BonusRules, FeeTier, Scheme, Settings};
+use raftpool_ledger::incentives::{
+    self, BINDING_DAYS, Bonus, Commission, Credit, HASHRATE_DAYS, LOYALTY_DAYS, NextBonus,
+    REFERRAL_DAYS, day_of, rebate_bps, start_ms,
+};
+use raftpool_ledger::settings::{fee_bps, offered};
+use raftpool_ledger::view::{LedgerView, User};
+
+use crate::dto::incentive::{
+    AccountIncentives, AnnouncedBonus, Binding, BonusProgress, BonusTerms, DayCommission,
+    DayCredit, FeeToday, FullCredit, MinerIncentives, NextTier, OwnReferral, OwnReferrer,
+    OwnedIncentives, PastBonus, PoolIncentives, ReferralTerms, SchemeFee, Standing, Tier,
+};
+use crate::number::ratio;
+
+type Result<T> = std::result::Result<T, StateError>;
+
+/// The books with the rules of one moment.
+pub(crate) struct Today<'v, 's> {
+    view: &'v LedgerView<'s>,
+    settings: Settings,
+    now_ms: u64,
+}
+
+impl<'v, 's> Today<'v, 's> {
+    /// By the later of the node's clock and the ledger's time, which stands still in an idle pool.
+    pub(crate) fn read(view: &'v LedgerView<'s>, now_ms: u64) -> Result<Self> {
+        Ok(Self {
+            view,
+            settings: view.settings()?.unwrap_or_default(),
+            now_ms: now_ms.max(view.time_ms()?),
+        })
+    }
+
+    pub(crate) fn pool(&self) -> Result<PoolIncentives> {
+        let tier = |tier: FeeTier| Tier {
+            hashrate_min: tier.hashrate_min,
+            days_min: tier.days_min,
+            rebate_bps: tier.rebate_bps,
+            fees: offered(&self.settings)
+                .map(|scheme| self.scheme_fee(scheme, tier.rebate_bps))
+                .collect(),
+        };
+        Ok(PoolIncentives {
+            tiers: self.tiers().map(tier).collect(),
+            hashrate_days: HASHRATE_DAYS,
+            loyalty_days: LOYALTY_DAYS,
+            referral: self.commission_bps().map(|commission_bps| ReferralTerms {
+                commission_bps,
+                bind_within_days: BINDING_DAYS,
+                lasts_days: REFERRAL_DAYS,
+            }),
+            bonus: self.view.next_bonus(self.now_ms)?.map(AnnouncedBonus::from),
+        })
+    }
+
+    /// What everybody may know: a joint standing would be the same for all addresses of an account,
+    /// and so tell which they are.
+    pub(crate) fn miner(&self, address: &str) -> Result<MinerIncentives> {
+        let stands = self.stands(address)?;
+        let today = self.fee(address, stands)?;
+        let is_counted_with_others = stands.is_some_and(|stands| stands.addresses > 1);
+        let alone = stands.filter(|_| !is_counted_with_others);
+        let standing = alone.map(|stands| self.standing(address, stands, today.rebate_bps));
+        Ok(MinerIncentives {
+            standing: standing.transpose()?,
+            is_counted_with_others,
+            today,
+        })
+    }
+
+    pub(crate) fn referral(&self, address: &str) -> Result<OwnReferral> {
+        self.referral_until(address, self.view.bindable_until_ms(address)?)
+    }
+
+    pub(crate) fn account(&self, user: &User) -> Result<AccountIncentives> {
+        let owned = user.addresses.iter().filter(|each| each.is_owned);
+        let owned: Vec<&str> = owned.map(|each| each.miner.as_str()).collect();
+        let (mut standing, mut addresses) = (None, Vec::new());
+        if let Some(&any) = owned.first() {
+            // Both read all addresses of the account, and are the same for each.
+            let (stands, until_ms) = (self.stands(any)?, self.view.bindable_until_ms(any)?);
+            standing = stands.map(|stands| self.standing(any, stands, 0));
+            for address in owned {
+                addresses.push(OwnedIncentives {
+                    address: address.to_owned(),
+                    today: self.fee(address, stands)?,
+                    referral: self.referral_until(address, until_ms)?,
+                });
+            }
+        }
+        Ok(AccountIncentives {
+            standing: standing.transpose()?,
+            addresses,
+            referrer: self.view.referrer(user.id)?.map(|referrer| OwnReferrer {
+                code: referrer.code,
+                payee: referrer.payee,
+                referred: referrer.referred,
+                earned_atomic: referrer.earned_atomic.into(),
+            }),
+        })
+    }
+
+    /// None while incentives are off.
+    fn stands(&self, address: &str) -> Result<Option<incentives::Standing>> {
+        let read = |_| self.view.standing(address, day_of(self.now_ms));
+        self.settings.incentives.as_ref().map(read).transpose()
+    }
+
+    fn fee(&self, address: &str, stands: Option<incentives::Standing>) -> Result<FeeToday> {
+        let ruled = self.settings.incentives.as_ref().zip(stands);
+        let rebate_bps = ruled.map_or(0, |(rules, stands)| rebate_bps(rules, address, stands));
+        Ok(FeeToday {
+            rebate_bps,
+            fee: self.scheme_fee(self.view.terms(address)?.scheme, rebate_bps),
+            open_fees_atomic: self.view.open_fees_atomic(address)?.into(),
+        })
+    }
+
+    /// No tier is a next one that gives no more than `has_bps`.
+    fn standing(
+        &self,
+        address: &str,
+        stands: incentives::Standing,
+        has_bps: u32,
+    ) -> Result<Standing> {
+        let best = self.tiers().rfind(|tier| stands.reaches(tier));
+        let tier_rebate_bps = best.map_or(0, |tier| tier.rebate_bps);
+        let is_better = |tier: &FeeTier| tier.rebate_bps > tier_rebate_bps.max(has_bps);
+        let next_tiers = self.tiers().filter(is_better).map(|tier| NextTier {
+            hashrate_min: tier.hashrate_min,
+            days_min: tier.days_min,
+            rebate_bps: tier.rebate_bps,
+            hashrate_lacking: tier.hashrate_min.saturating_sub(stands.hashrate),
+            days_lacking: tier.days_min.saturating_sub(stands.loyal_days),
+        });
+        Ok(Standing {
+            addresses: stands.addresses,
+            hashrate: stands.hashrate,
+            loyal_days: stands.loyal_days,
+            tier_rebate_bps,
+            next_tiers: next_tiers.collect(),
+            bonus: self.progress(address)?,
+        })
+    }
+
+    fn progress(&self, address: &str) -> Result<Option<BonusProgress>> {
+        let Some(bonus) = self.view.next_bonus(self.now_ms)? else {
+            return Ok(None);
+        };
+        let progress = self.view.bonus_progress(address, bonus.period)?;
+        Ok(Some(BonusProgress {
+            work: progress.work.into(),
+            mark_work: bonus.mark_work.into(),
+            days: progress.days,
+            days_min: bonus.rules.days_min,
+            is_reached: progress.reaches(&bonus.rules, bonus.pool_work),
+        }))
+    }
+
+    fn referral_until(&self, address: &str, until_ms: Option<u64>) -> Result<OwnReferral> {
+        let binding = self.view.referral(address)?.map(|referral| Binding {
+            first_day: referral.first_day,
+            last_day: referral.last_day,
+            ends_at_ms: start_ms(referral.last_day + 1),
+            commission_atomic: referral.commission_atomic.into(),
+        });
+        let is_open = binding.is_none() && self.commission_bps().is_some();
+        Ok(OwnReferral {
+            binding,
+            can_bind_until_ms: until_ms.filter(|until_ms| is_open && self.now_ms < *until_ms),
+        })
+    }
+
+    /// The smallest rebate first.
+    fn tiers(&self) -> std::vec::IntoIter<FeeTier> {
+        let rules = self.settings.incentives.as_ref();
+        let mut tiers = rules.map_or_else(Vec::new, |rules| rules.tiers.clone());
+        tiers.sort_by_key(|tier| (tier.rebate_bps, tier.hashrate_min, tier.days_min));
+        tiers.into_iter()
+    }
+
+    fn commission_bps(&self) -> Option<u32> {
+        let rules = self.settings.incentives.as_ref()?;
+        (rules.referral_bps > 0).then_some(rules.referral_bps)
+    }
+
+    fn scheme_fee(&self, scheme: Scheme, rebate_bps: u32) -> SchemeFee {
+        let fee_bps = fee_bps(&self.settings, scheme);
+        let left = u128::from(fee_bps) * 10_000_u128.saturating_sub(rebate_bps.into());
+        SchemeFee {
+            scheme: scheme.into(),
+            fee_bps,
+            effective_fee: ratio(left, 10_000 * 10_000).unwrap_or_default(),
+        }
+    }
+}
+
+impl DayCredit {
+    /// Without the pot's part: where what was set aside is short, it tells that a referrer came first.
+    pub(crate) fn public(credit: Credit) -> Self {
+        FullCredit::new(credit, false).credit
+    }
+}
+
+impl FullCredit {
+    pub(crate) fn new(credit: Credit, shows_joint: bool) -> Self {
+        let is_counted_with_others = credit.addresses > 1;
+        // A day that brought only a commission has counted no address.
+        let is_shown = credit.addresses == 1 || is_counted_with_others && shows_joint;
+        Self {
+            credit: DayCredit {
+                day: credit.day,
+                fee_atomic: credit.fee_atomic.into(),
+                set_aside_atomic: credit.set_aside_atomic.into(),
+                is_counted_with_others,
+                hashrate: is_shown.then_some(credit.hashrate),
+                loyal_days: is_shown.then_some(credit.loyal_days),
+                rebate_bps: credit.rebate_bps,
+                rebate_atomic: credit.rebate_atomic.into(),
+                commission_atomic: credit.commission_atomic.into(),
+            },
+            addresses: is_shown.then_some(credit.addresses),
+            to_referrer_atomic: credit.to_referrer_atomic.into(),
+            to_pot_atomic: credit.to_pot_atomic.into(),
+        }
+    }
+}
+
+impl From<Commission> for DayCommission {
+    fn from(commission: Commission) -> Self {
+        Self {
+            day: commission.day,
+            payee: commission.payee,
+            amount_atomic: commission.amount_atomic.into(),
+        }
+    }
+}
+
+impl From<BonusRules> for BonusTerms {
+    fn from(rules: BonusRules) -> Self {
+        Self {
+            period: rules.period().into(),
+            mark_bps: rules.mark_bps,
+            days_min: rules.days_min,
+            fee_part_bps: rules.fee_part_bps,
+            pot_min_atomic: rules.pot_min_atomic.into(),
+        }
+    }
+}
+
+impl From<NextBonus> for AnnouncedBonus {
+    fn from(bonus: NextBonus) -> Self {
+        Self {
+            rules: bonus.rules.into(),
+            first_day: bonus.period.first_day,
+            last_day: bonus.period.last_day,
+            ends_at_ms: start_ms(bonus.period.last_day + 1),
+            pot_atomic: bonus.pot_atomic.into(),
+            pool_work: bonus.pool_work.into(),
+            mark_work: bonus.mark_work.into(),
+        }
+    }
+}
+
+impl From<Bonus> for PastBonus {
+    fn from(bonus: Bonus) -> Self {
+        Self {
+            rules: bonus.rules.into(),
+            first_day: bonus.period.first_day,
+            last_day: bonus.period.last_day,
+            pool_work: bonus.pool_work.into(),
+            mark_work: bonus.mark_work.into(),
+            shared_work: bonus.shared_work.into(),
+            addresses: bonus.addresses,
+            pot_atomic: bonus.pot_atomic.into(),
+            paid_atomic: bonus.paid_atomic.into(),
+        }
+    }
+}

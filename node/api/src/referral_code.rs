@@ -1,0 +1,35 @@
+//! Referral codes: made at random, and read as people pass them on.
+
+use crate::accounts::random_id;
+use crate::issuer::TokenIssuer;
+use crate::problem::{self, Problem};
+use crate::typed::{shorten, trimmed, without_blanks};
+
+/// Without 0, o, 1, i and l, which are taken for each other.
+const LETTERS: &[u8] = b"23456789abcdefghjkmnpqrstuvwxyz";
+/// Letters of a new code: 49 bits.
+const LENGTH: u32 = 10;
+
+/// A new code, which says nothing of its account.
+pub(crate) fn make(issuer: &dyn TokenIssuer) -> String {
+    let (number, base) = (random_id(issuer), LETTERS.len() as u64);
+    let digits = (0..LENGTH).map(|place| (number / base.pow(place) % base) as usize);
+    digits.map(|digit| char::from(LETTERS[digit])).collect()
+}
+
+/// The code in what was typed, or in a link that was pasted with the punctuation around it.
+pub(crate) fn read(typed: &str) -> Result<String, Problem> {
+    let text = without_blanks(typed).to_ascii_lowercase().replace('-', "");
+    let mut parts = text.split(['?', '&', '#']);
+    let code = parts.find_map(|part| part.strip_prefix("ref="));
+    let code = code.unwrap_or(&text);
+    let code = code.trim_matches(|each: char| !each.is_alphanumeric());
+    if (8..=16).contains(&code.len()) && code.bytes().all(|each| each.is_ascii_alphanumeric()) {
+        return Ok(code.to_owned());
+    }
+    let detail = format!(
+        "code: must be {LENGTH} letters and digits, or a link with ref=CODE; \"{}\" is neither",
+        shorten(trimmed(typed))
+    );
+    Err(Problem::new(problem::BAD_BODY, detail))
+}

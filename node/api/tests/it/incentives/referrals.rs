@@ -1,0 +1,113 @@
+//! Codes: who makes one, who binds to it, and what both see of it.
+
+use super::*;
+
+#[tokio::test]
+async fn a_code_is_taken_as_people_pass_it_on_and_both_see_what_it_brought() -> Result<()> {
+    let scene = Scene::new().await?;
+    let (bob, code) = (scene.owner(BOB).await?, &scene.code);
+    let open = json!({"binding": null, "can_bind_until_ms": NOW_MS + 30 * DAY_MS});
+    assert_eq!(read(&bob, &path_of(BOB, "referral")).await?, open);
+    for typed in [
+        format!(" {} - {}\u{200b}\n", code[..5].to_uppercase(), &code[5..]),
+        format!("https://my-pool.example/start?href=x&ref={code}&from=chat#top"),
+        format!("<pool.example/?ref={code}>."),
+        format!("“{code}”"),
+    ] {
+        bind(&bob, BOB, &typed).await?.expect(200)?;
+    }
+    let shed = scene.pool.register("shed").await?;
+    shed.own("shed", DAVE).await?;
+    bind(&shed, DAVE, code).await?.expect(200)?;
+    pass_days(&scene.pool, 1)?;
+    let bound = json!({"can_bind_until_ms": null, "binding": {
+        "first_day": FRIDAY, "last_day": FRIDAY + 364, "ends_at_ms": (FRIDAY + 365) * DAY_MS,
+        "commission_atomic": "117000",
+    }});
+    assert_eq!(
+        read(&scene.owner(BOB).await?, &path_of(BOB, "referral")).await?,
+        bound
+    );
+    assert_eq!(read(&shed, OWN).await?["addresses"][0]["referral"], bound);
+    let credits = read(&shed, &own_credits(DAVE)).await?;
+    assert_eq!(credits["items"][0]["to_referrer_atomic"], "117000");
+
+    let days = json!([{"day": FRIDAY, "payee": ALICE, "amount_atomic": "234000"}]);
+    assert_eq!(read(&scene.farm, COMMISSIONS).await?["items"], days);
+    scene.farm.log_in("farm", PASSWORD).await?.expect(201)?;
+    let moved = scene
+        .farm
+        .put(REFERRER, json!({"payee": " XET:an\nna"}))
+        .await?;
+    let referrer = json!({"code": code, "payee": ANNA, "referred": 2, "earned_atomic": "234000"});
+    assert_eq!(moved.expect(200)?["referrer"], referrer);
+    let exported = &read(&scene.farm, "/api/v1/account/export").await?["incentives"];
+    assert_eq!(exported["referrer"], referrer);
+    assert_eq!(exported["commissions"], days);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_binding_that_is_refused_says_why_and_reaches_no_log() -> Result<()> {
+    let scene = Scene::new().await?;
+    let (pool, farm, code) = (&scene.pool, &scene.farm, scene.code.as_str());
+    let refused = async |who: &Browser, address: &str, code: &str, status: u16, why: &str| {
+        let proposed = pool.cluster.proposal_count();
+        let problem = bind(who, address, code).await?.expect(status)?.to_string();
+        assert!(problem.contains(why), "{code}: {problem}");
+        assert_eq!(pool.cluster.proposal_count(), proposed);
+        anyhow::Ok(())
+    };
+    let bob = scene.owner(BOB).await?;
+    for typed in ["", "abc", "https://pool.example/start", "äöüäöüäö", ALICE] {
+        refused(&bob, BOB, typed, 400, "ref=CODE").await?;
+    }
+    refused(&bob, BOB, "2222222222", 409, "not one of this pool").await?;
+    refused(farm, ANNA, code, 409, "your own").await?;
+    farm.follow(DAVE).await?;
+    for other in [&bob, farm, &pool.browser()] {
+        refused(other, DAVE, code, 401, "session_required").await?;
+    }
+    let closed = json!({"binding": null, "can_bind_until_ms": null});
+    for (rules, days, why) in [(None, 0, "not offered"), (Some(rules()), 30, "30 days")] {
+        set_rules(pool, rules)?;
+        pool.clock.advance(days * DAY_MS);
+        let bob = scene.owner(BOB).await?;
+        refused(&bob, BOB, code, 409, why).await?;
+        assert_eq!(read(&bob, &path_of(BOB, "referral")).await?, closed);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_a_fresh_session_says_where_commissions_go_and_no_link_sees_them() -> Result<()> {
+    let Scene { pool, farm, code } = Scene::new().await?;
+    assert!(
+        code.len() == 10 && !code.contains(['0', 'o', '1', 'i', 'l']),
+        "{code}"
+    );
+    let shed = pool.register("shed").await?;
+    let payee = json!({"payee": ANNA});
+    shed.put(REFERRER, json!({"payee": "anna"}))
+        .await?
+        .expect(400)?;
+    shed.put(REFERRER, payee.clone()).await?.expect(404)?;
+    shed.follow(ANNA).await?;
+    let other = shed.put(REFERRER, payee.clone()).await?.expect(200)?;
+    assert_ne!(other["referrer"]["code"], code);
+
+    let (token, link) = (farm.token(false).await?, farm.link().await?);
+    pool.clock.advance(6 * 60_000);
+    for (who, refusal) in [
+        (&token, "forbidden"),
+        (&link, "forbidden"),
+        (&farm, "step_up_required"),
+    ] {
+        assert_eq!(who.put(REFERRER, payee.clone()).await?.code(), refusal);
+    }
+    for path in [OWN, COMMISSIONS, &own_credits(ANNA)] {
+        token.get(path).await?.expect(200)?;
+        link.get(path).await?.expect(403)?;
+    }
+    Ok(())
+}

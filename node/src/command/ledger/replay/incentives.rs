@@ -1,0 +1,246 @@
+//! Rebates, commissions and bonuses computed again, by the documented formulas and not by the ledger's
+//! code, and compared with the journal, which comes before them in an export.
+
+use std::collections::BTreeMap;
+
+use raftpool_api::dto::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
+use raftpool_api::dto::export::{Amounts, ExportRow};
+use raftpool_api::dto::names::EntryKindName;
+use raftpool_api::dto::word::Word;
+use raftpool_ledger::command::Account;
+use raftpool_ledger::incentives::day_of;
+use raftpool_ledger::view::EntryKind::{self, BonusPaid, CommissionsPaid, RebatesPaid};
+use raftpool_ledger::view::{account_name, entry_kind_name};
+use ruint::aliases::U256;
+
+/// What is kept of the rows so far.
+#[derive(Default)]
+pub(super) struct Recount {
+    unfinished_day: Option<u64>,
+    rules: Vec<RulesRow>,
+    /// Of the entry whose lines follow: the day that it credits, or else that of its time.
+    day: u64,
+    miners: BTreeMap<String, Booked>,
+    days: BTreeMap<u64, PassedOn>,
+    bonuses: BTreeMap<u64, Shared>,
+    credits: u64,
+    problems: Vec<String>,
+}
+
+/// What a miner's lines have, by day, and no credit or part of a bonus has accounted for yet.
+#[derive(Default)]
+struct Booked {
+    fees: BTreeMap<u64, u128>,
+    paid: BTreeMap<(u64, EntryKind), u128>,
+}
+
+/// What the credits of a day pass on, and what has arrived.
+#[derive(Default)]
+struct PassedOn {
+    to_referrers: u128,
+    commissions: u128,
+    to_pot: u128,
+    in_pot: u128,
+}
+
+/// A bonus with the sums of its parts.
+struct Shared {
+    bonus: BonusRow,
+    work: u128,
+    paid: u128,
+}
+
+impl Recount {
+    pub(super) fn add(&mut self, row: &ExportRow) {
+        match row {
+            ExportRow::Head { unfinished_day, .. } => self.unfinished_day = *unfinished_day,
+            ExportRow::Rules(rules) => self.rules.push(rules.clone()),
+            ExportRow::Entry {
+                kind,
+                time_ms,
+                day,
+                amounts,
+                ..
+            } => {
+                self.day = day.unwrap_or(day_of(*time_ms));
+                if kind == entry_kind_name(RebatesPaid) {
+                    let sums = self.days.entry(self.day).or_default();
+                    grow(&mut sums.in_pot, gain(amounts, Account::Bonus));
+                }
+            }
+            ExportRow::Line {
+                kind,
+                miner,
+                amounts,
+                fee_atomic,
+                ..
+            } => {
+                if let Some(fee) = fee_atomic {
+                    let fees = &mut self.miners.entry(miner.clone()).or_default().fees;
+                    grow(fees.entry(self.day).or_default(), fee.0);
+                }
+                let kind = EntryKindName::from(kind.as_str());
+                if let Word::Known(kind @ (RebatesPaid | CommissionsPaid | BonusPaid)) = kind {
+                    let paid = &mut self.miners.entry(miner.clone()).or_default().paid;
+                    let sum = paid.entry((self.day, kind)).or_default();
+                    grow(sum, gain(amounts, Account::Mature));
+                }
+            }
+            ExportRow::Bonus(bonus) => {
+                let (bonus, work, paid) = (bonus.clone(), 0, 0);
+                self.bonuses.insert(bonus.day, Shared { bonus, work, paid });
+            }
+            ExportRow::BonusPart(part) => self.part(part),
+            ExportRow::Credit(credit) => self.credit(credit),
+            ExportRow::Accounts { .. } | ExportRow::Miner { .. } => {}
+        }
+    }
+
+    /// Everything that does not come out.
+    pub(super) fn finish(mut self) -> Vec<String> {
+        if !self.rules.is_empty() {
+            let (credits, bonuses) = (self.credits, self.bonuses.len());
+            println!("computed again: {credits} credits, {bonuses} bonuses");
+        }
+        for (miner, booked) in std::mem::take(&mut self.miners) {
+            for ((day, kind), paid) in booked.paid {
+                self.compare(&miner, day, entry_kind_name(kind), paid, 0);
+            }
+        }
+        for (day, sums) in std::mem::take(&mut self.days) {
+            self.compare("the pot", day, "income", sums.in_pot, sums.to_pot);
+            let (paid, owed) = (sums.commissions, sums.to_referrers);
+            if paid > owed || self.unfinished_day != Some(day) {
+                self.compare("all referrers", day, "commission", paid, owed);
+            }
+        }
+        for (day, Shared { bonus, work, paid }) in std::mem::take(&mut self.bonuses) {
+            self.compare("the bonus", day, "shared_work", bonus.shared_work.0, work);
+            self.compare("the bonus", day, "paid_atomic", bonus.paid_atomic.0, paid);
+        }
+        self.problems
+    }
+
+    fn credit(&mut self, credit: &CreditRow) {
+        let (miner, day, fee) = (credit.miner.as_str(), credit.day, credit.fee_atomic.0);
+        self.credits += 1;
+        for (kind, due) in [
+            (RebatesPaid, credit.rebate_atomic.0),
+            (CommissionsPaid, credit.commission_atomic.0),
+        ] {
+            let paid = self.take_paid(miner, day, kind);
+            self.compare(miner, day, entry_kind_name(kind), paid, due);
+        }
+        let booked = self.miners.get_mut(miner);
+        let of_lines = booked.map_or(0, |booked| booked.take_fees(day, fee));
+        self.compare(miner, day, "fee_atomic", fee, of_lines);
+        let rules = self.rules_on(day.saturating_add(1));
+        if !rules.iter().any(|rules| follows(credit, rules)) {
+            let problem = format!("{miner}, day {day}: the credit is not what the rules give");
+            self.problems.push(problem);
+        }
+        let sums = self.days.entry(day).or_default();
+        grow(&mut sums.to_referrers, credit.to_referrer_atomic.0);
+        grow(&mut sums.commissions, credit.commission_atomic.0);
+        grow(&mut sums.to_pot, credit.to_pot_atomic.0);
+    }
+
+    fn part(&mut self, BonusPartRow { day, miner, work }: &BonusPartRow) {
+        let paid = self.take_paid(miner, *day, BonusPaid);
+        let mut due = 0;
+        if let Some(shared) = self.bonuses.get_mut(day) {
+            grow(&mut shared.work, work.0);
+            grow(&mut shared.paid, paid);
+            let bonus = &shared.bonus;
+            if bonus.pot_atomic.0 >= bonus.pot_min_atomic.0 && (bonus.is_done || paid > 0) {
+                due = part_of(bonus.pot_atomic.0, work.0, bonus.shared_work.0);
+            }
+        }
+        self.compare(miner, *day, entry_kind_name(BonusPaid), paid, due);
+    }
+
+    /// All that were in force on a day: the books do not keep at which moment of it a run began.
+    fn rules_on(&self, day: u64) -> &[RulesRow] {
+        let until = self
+            .rules
+            .partition_point(|each| day_of(each.time_ms) <= day);
+        let rules = &self.rules[..until];
+        let earlier = rules.partition_point(|each| day_of(each.time_ms) < day);
+        &rules[earlier.saturating_sub(1)..]
+    }
+
+    fn take_paid(&mut self, miner: &str, day: u64, kind: EntryKind) -> u128 {
+        let booked = self.miners.get_mut(miner);
+        let paid = booked.and_then(|booked| booked.paid.remove(&(day, kind)));
+        paid.unwrap_or(0)
+    }
+
+    fn compare(&mut self, whose: &str, day: u64, what: &str, found: u128, computed: u128) {
+        if found != computed {
+            let problem = format!("{whose}, day {day}: {what} is {found}, computed {computed}");
+            self.problems.push(problem);
+        }
+    }
+}
+
+impl Booked {
+    /// The fees up to a day; and whole days after it as far as `credited` has them, which a run takes
+    /// that lasted beyond the next midnight.
+    fn take_fees(&mut self, day: u64, credited: u128) -> u128 {
+        let mut sum = 0_u128;
+        while let Some(first) = self.fees.first_entry()
+            && (*first.key() <= day || sum.saturating_add(*first.get()) <= credited)
+        {
+            grow(&mut sum, first.remove());
+        }
+        sum
+    }
+}
+
+/// Whether rebate, commission and the pot's part are what these rules give. An export does not say who
+/// is referred, so a commission is right, or absent.
+fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
+    let (fee, mut left) = (credit.fee_atomic.0, credit.set_aside_atomic.0);
+    if left > fee {
+        return false;
+    }
+    let reached = rules.tiers.iter().filter(|tier| {
+        credit.hashrate.0 >= tier.hashrate_min.0 && credit.loyal_days >= tier.days_min
+    });
+    let by_hand = rules.address_rebates_bps.get(&credit.miner).copied();
+    let best = reached.map(|tier| tier.rebate_bps).chain(by_hand).max();
+    let rebate_bps = best.filter(|_| fee > 0).unwrap_or(0);
+    let mut take = |amount: u128, bps: u32| {
+        let part = part_of(amount, bps.into(), 10_000).min(left);
+        left -= part;
+        part
+    };
+    let rebate = take(fee, rebate_bps);
+    let to_referrer = match credit.to_referrer_atomic.0 {
+        0 => 0,
+        _ => take(fee - rebate, rules.referral_bps),
+    };
+    credit.rebate_bps == rebate_bps
+        && credit.rebate_atomic.0 == rebate
+        && credit.to_referrer_atomic.0 == to_referrer
+        && credit.to_pot_atomic.0 == take(fee - rebate, rules.pot_bps)
+}
+
+/// `floor(amount * part / whole)`; nothing when there is no whole.
+fn part_of(amount: u128, part: u128, whole: u128) -> u128 {
+    let share = (U256::from(amount) * U256::from(part)).checked_div(U256::from(whole));
+    share.map_or(0, |share| share.saturating_to())
+}
+
+/// What an account got. No credit takes anything away, so a loss counts as more than is ever due.
+fn gain(amounts: &Amounts, account: Account) -> u128 {
+    let amount = amounts.get(account_name(account));
+    amount.map_or(0, |amount| amount.parse().unwrap_or(u128::MAX))
+}
+
+fn grow(sum: &mut u128, amount: u128) {
+    *sum = sum.saturating_add(amount);
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,209 @@
+//! Exports of real books with incentives, whole and spoilt.
+
+use std::ops::ControlFlow;
+
+use raftpool_api::dto::export::export;
+use raftpool_api::dto::selection::Selection;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    Account, BonusRules, ChangeByOwner, CreditMiners, FeeTier, Incentives, OpenOwnerSession,
+    Scheme, SetReferrer, Settings, Share,
+};
+use raftpool_ledger::incentives::{MINERS_PER_STEP, start_ms};
+use raftpool_ledger::testing::*;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Outcome, compose};
+use serde_json::{Value, json};
+
+use crate::command::ledger::replay::replay;
+
+const SATURDAY: u64 = 20_834;
+
+struct Books {
+    cluster: MemoryCluster,
+    day: u64,
+    rounds: u8,
+}
+
+impl Books {
+    /// More miners than a step takes have worked; `m1` is referred, and `idle` is paid for it.
+    fn new() -> Self {
+        let (cluster, day, rounds) = (MemoryCluster::new(), SATURDAY, 0);
+        let mut books = Self {
+            cluster,
+            day,
+            rounds,
+        };
+        books.apply(change_settings(sample_settings()));
+        books.apply(finalize_version(1));
+        books.apply(move_funds(Account::Deposits, Account::Reserve, 1 << 50));
+        books.rule(Some(2_500));
+        books.apply(credit_shares(1, vec![share("idle", 1, Scheme::Solo)]));
+        books.work();
+        books.apply(register_user(7, "farm", "session"));
+        books.apply(follow_address("session", "idle"));
+        let (code, payee) = ("abcdefgh".into(), "idle".into());
+        books.apply(as_user(
+            "session",
+            Change::SetReferrer(SetReferrer { code, payee }),
+        ));
+        books.apply(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: "m1".into(),
+            session_hash: vec![1; 32],
+            challenge: vec![2; 16],
+            expires_at_ms: start_ms(day) + 60_000,
+        }));
+        books.apply(Body::ChangeByOwner(ChangeByOwner {
+            miner: "m1".into(),
+            session_hash: vec![1; 32],
+            referral_code: "abcdefgh".into(),
+            ..ChangeByOwner::default()
+        }));
+        books
+    }
+
+    #[track_caller]
+    fn apply(&self, body: Body) {
+        let command = compose("test", start_ms(self.day), body);
+        let outcome = self.cluster.propose_now(command).unwrap().outcome;
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+    }
+
+    fn rule(&self, rebate_bps: Option<u32>) {
+        let rules = rebate_bps.map(|rebate_bps| Incentives {
+            tiers: vec![FeeTier {
+                hashrate_min: 1,
+                days_min: 1,
+                rebate_bps,
+            }],
+            address_rebates_bps: [("m2".into(), 3_000)].into(),
+            referral_bps: 1_000,
+            bonus: Some(BonusRules {
+                fee_part_bps: 2_000,
+                ..BonusRules::default()
+            }),
+        });
+        self.apply(change_settings(Settings {
+            incentives: rules.map(Box::new),
+            pps_offered: true,
+            ..sample_settings()
+        }));
+    }
+
+    fn work(&mut self) {
+        self.rounds += 1;
+        let (hash, number) = ([self.rounds; 32], u64::from(self.rounds));
+        let shares = (0..MINERS_PER_STEP as u64 + 5).flat_map(|miner| {
+            let (name, work) = (format!("m{miner}"), 1_000_003 * (miner + 1));
+            [Scheme::Pplns, Scheme::Pps].map(|scheme| share(&name, work, scheme))
+        });
+        self.apply(credit_shares(number + 1, shares.collect()));
+        self.apply(record_block(hash, number, share("m0", 1, Scheme::Pplns)));
+        self.apply(settle_block(hash, 1_000_000_007, number));
+    }
+
+    /// Whether a step was due.
+    fn step(&self) -> bool {
+        let is_due = LedgerView::new(&self.cluster.state()).is_credit_due(start_ms(self.day));
+        self.apply(Body::CreditMiners(CreditMiners {}));
+        is_due.unwrap()
+    }
+
+    fn rows(&self) -> Vec<Value> {
+        let (state, mut rows) = (self.cluster.state(), Vec::new());
+        let mut keep = |row| {
+            rows.push(json!(row));
+            ControlFlow::Continue(())
+        };
+        export(&LedgerView::new(&state), &Selection::default(), &mut keep).unwrap();
+        rows
+    }
+}
+
+fn share(miner: &str, work: u64, scheme: Scheme) -> Share {
+    Share {
+        scheme: scheme.into(),
+        expected_reward_atomic: 1_000_000_007,
+        ..sample_share(miner, work, 1 << 32)
+    }
+}
+
+fn problems(rows: &[Value]) -> String {
+    let lines: Vec<_> = rows.iter().map(Value::to_string).collect();
+    replay(lines.join("\n").as_bytes()).unwrap().join("\n")
+}
+
+#[test]
+fn an_export_replays_after_every_step_of_runs_that_are_late_slow_or_overtaken_by_new_rules() {
+    let mut books = Books::new();
+    let mut was_amid_a_bonus = false;
+    // Days until a run begins, days that it stands still after its first step, and the rules then.
+    let runs = [
+        (1, 0, Some(9_000)),
+        (3, 0, Some(100)),
+        (1, 2, Some(100)),
+        (1, 0, None),
+        (1, 0, None),
+    ];
+    for (late, slow, rebate_bps) in runs {
+        books.day += late;
+        books.work();
+        assert!(books.step());
+        books.day += slow;
+        books.work();
+        books.rule(rebate_bps);
+        while books.step() {
+            let rows = books.rows();
+            assert_eq!(problems(&rows), "", "day {}", books.day);
+            was_amid_a_bonus |= rows.iter().any(|row| row["is_done"] == false);
+        }
+    }
+    assert!(was_amid_a_bonus);
+}
+
+#[test]
+fn a_figure_that_a_credit_or_a_bonus_did_not_come_from_is_found() {
+    let mut books = Books::new();
+    books.day += 2;
+    while books.step() {}
+    let rows = books.rows();
+    assert_eq!(problems(&rows), "");
+    let place = |row: &str| {
+        let is_it = |each: &Value| each["miner"].is_null() || each["miner"] == "m1";
+        let mut all = rows.iter();
+        all.position(|each| each["row"] == row && is_it(each))
+            .unwrap()
+    };
+    for (row, field, by, what) in [
+        ("line", "/fee_atomic", 1, "fee_atomic is"),
+        ("rules", "/tiers/0/hashrate_min", 1, "rules give"),
+        ("rules", "/tiers/0/days_min", 1, "rules give"),
+        ("rules", "/address_rebates_bps/m2", 1, "m2, day"),
+        ("rules", "/referral_bps", 1, "m1, day"),
+        ("rules", "/pot_bps", 1, "rules give"),
+        ("credit", "/rebate_bps", 1, "rules give"),
+        ("credit", "/rebate_atomic", 1, "rebates_paid is"),
+        ("credit", "/to_referrer_atomic", 1, "all referrers"),
+        ("credit", "/to_pot_atomic", 1, "the pot"),
+        ("credit", "/commission_atomic", 1, "commissions_paid is"),
+        ("bonus", "/pot_atomic", 100, "bonus_paid is"),
+        ("bonus", "/pot_min_atomic", 1 << 50, "bonus_paid is"),
+        ("bonus", "/paid_atomic", 1, "paid_atomic is"),
+        ("bonus_part", "/work", 1, "shared_work is"),
+    ] {
+        let mut spoilt = rows.clone();
+        let value = spoilt[place(row)].pointer_mut(field).unwrap();
+        *value = match value.as_str() {
+            Some(text) => json!((text.parse::<u64>().unwrap() + by).to_string()),
+            None => json!(value.as_u64().unwrap() + by),
+        };
+        let found = problems(&spoilt);
+        assert!(found.contains(what), "{row}{field}: {found}");
+    }
+    for row in ["rules", "credit", "bonus", "bonus_part"] {
+        let mut spoilt = rows.clone();
+        spoilt.remove(place(row));
+        assert!(problems(&spoilt).contains("m1, day"), "without {row}");
+    }
+}
