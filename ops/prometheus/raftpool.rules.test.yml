@@ -469,6 +469,22 @@ tests:
               runbook: ops/runbooks/ReserveLow.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_credits_due{instance="node-1:9100"}', values: '1x90' }
+      - { series: 'raftpool_credits_due{instance="node-2:9100"}', values: '1x90' }
+      - { series: 'raftpool_credits_due{instance="node-3:9100"}', values: '0x90' }
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="credits",kind="credits_overdue"}', values: '0x60 1x30' }
+    alert_rule_test:
+      - { alertname: CreditsOverdue, eval_time: 59m, exp_alerts: [] }
+      - { alertname: PayoutAlarm, eval_time: 80m, exp_alerts: [] }
+      - alertname: CreditsOverdue
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'the daily run of credits has not ended'
+              runbook: ops/runbooks/CreditsOverdue.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="reserve_exhausted"}', values: '1x90' }
     alert_rule_test:
       - alertname: ReserveExhausted
@@ -599,6 +615,8 @@ tests:
       - { series: 'raftpool_blocks{instance="node-1:9100",status="settled"}', values: '0+1x130' }
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '30x130' }
       - { series: 'raftpool_payout_paused{instance="node-1:9100"}', values: '0x130' }
+      - { series: 'raftpool_credits_due{instance="node-1:9100"}', values: '0x110 1x20' }
+      - { series: 'raftpool_credits_due{instance="node-2:9100"}', values: '1x130' }
       - { series: 'raftpool_peer_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '31536000x130' }
       - { series: 'raftpool_stratum_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '0x130' }
       - { series: 'raftpool_api_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '31536000x130' }
@@ -658,6 +676,7 @@ tests:
       - { alertname: PayoutAlarm, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveLow, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveExhausted, eval_time: 2h, exp_alerts: [] }
+      - { alertname: CreditsOverdue, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateExpiring, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateFaulty, eval_time: 2h, exp_alerts: [] }
       - { alertname: BackupOld, eval_time: 2h, exp_alerts: [] }

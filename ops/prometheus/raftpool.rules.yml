@@ -200,7 +200,7 @@ groups:
           summary: 'payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted"}) == 1'
+        expr: 'max by (kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -220,6 +220,13 @@ groups:
         annotations:
           summary: 'the reserve of PPS and FPPS is used up'
           runbook: ops/runbooks/ReserveExhausted.md
+      - alert: CreditsOverdue
+        expr: 'avg(raftpool_credits_due) > 0.5'
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the daily run of credits has not ended'
+          runbook: ops/runbooks/CreditsOverdue.md
   - name: raftpool-surface
     rules:
       - alert: CertificateExpiring

@@ -25,6 +25,7 @@ fn passed_points() -> impl Iterator<Item = PayoutPoint> {
             "report",
             "sample",
             "distribute",
+            "credit",
         ];
         !others.iter().any(|step| point.as_str().ends_with(step))
     })

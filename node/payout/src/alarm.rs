@@ -63,6 +63,8 @@ pub enum AlarmKind {
     /// A transaction of an abandoned payout was executed after all: its payees have the
     /// money and their balances as well.
     AbandonedExecuted,
+    /// The daily run of rebates, commissions and bonuses has been due for an hour.
+    CreditsOverdue,
 }
 
 impl AlarmKind {
@@ -94,6 +96,7 @@ impl AlarmKind {
         Self::ReserveLow,
         Self::ReserveExhausted,
         Self::AbandonedExecuted,
+        Self::CreditsOverdue,
     ];
 
     /// The name in metrics, logs and the API.
@@ -125,6 +128,7 @@ impl AlarmKind {
             Self::ReserveLow => "reserve_low",
             Self::ReserveExhausted => "reserve_exhausted",
             Self::AbandonedExecuted => "abandoned_executed",
+            Self::CreditsOverdue => "credits_overdue",
         }
     }
 }

@@ -4,7 +4,8 @@
 //! settler* brings found blocks to an end, the *payout driver* brings the open payout to an end and
 //! opens the next one, and the *scanner* walks the stable blocks of the whole network, sums up what
 //! they pay in fees, and reports those that pay the pool without being in its books. They keep nothing
-//! that matters in memory: whoever leads continues from the ledger.
+//! that matters in memory: whoever leads continues from the ledger. So does a fourth, the
+//! *credit runner*, which takes the steps of the daily run of rebates, commissions and bonuses.
 //!
 //! How a payout stays exactly once, whatever dies or does not answer:
 //!
@@ -25,6 +26,7 @@
 #![forbid(unsafe_code)]
 
 // What is done.
+mod credits;
 mod decision;
 mod driver;
 mod plan;

@@ -1,6 +1,8 @@
 //! The crate's metrics, all named `raftpool_payout_…`.
 
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{
+    Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
+};
 
 use crate::StartError;
 
@@ -21,6 +23,8 @@ pub(crate) struct Metrics {
     pub(crate) blocks_maturing: IntGauge,
     pub(crate) blocks_settled: IntCounter,
     pub(crate) blocks_orphaned: IntCounter,
+    pub(crate) credit_runs: IntCounter,
+    pub(crate) credit_step_seconds: Histogram,
 }
 
 impl Metrics {
@@ -52,6 +56,12 @@ impl Metrics {
             registry.register(Box::new(metric.clone()))?;
             Ok::<_, prometheus::Error>(metric)
         };
+        let credit_steps = HistogramOpts::new(
+            "raftpool_payout_credit_step_seconds",
+            "From proposing a step of the daily run of credits until it is applied",
+        );
+        let credit_step_seconds = Histogram::with_opts(credit_steps)?;
+        registry.register(Box::new(credit_step_seconds.clone()))?;
         Ok(Self {
             leading: gauge("leading", "1 while this node settles blocks and pays")?,
             steps: counters("steps_total", "Looks at the chain", &["reconciler"])?,
@@ -78,6 +88,8 @@ impl Metrics {
             blocks_maturing: gauge("blocks_maturing", "Found blocks that are not final yet")?,
             blocks_settled: counter("blocks_settled_total", "Blocks this node settled")?,
             blocks_orphaned: counter("blocks_orphaned_total", "Blocks this node gave up")?,
+            credit_runs: counter("credit_runs_total", "Daily runs of credits this node ended")?,
+            credit_step_seconds,
         })
     }
 

@@ -14,7 +14,7 @@ pub struct UnknownPoint(String);
 
 macro_rules! points {
     ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
-        /// A moment in the life of a block or a payout.
+        /// A moment in the life of a block, a payout or a daily run.
         ///
         /// "After" means that the call has come back, with whatever answer.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -89,6 +89,10 @@ points! {
     BeforeSample = "before-sample",
     /// The proposal of the sample came back.
     AfterSample = "after-sample",
+    /// A step of the daily run is about to be proposed.
+    BeforeCredit = "before-credit",
+    /// The proposal of the step came back.
+    AfterCredit = "after-credit",
 }
 
 impl PayoutPoint {

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 
 use crate::context::Context;
 use crate::control_loop::Running;
+use crate::credits::{CreditRunner, CreditStep};
 use crate::driver::PayoutDriver;
 use crate::metrics::Metrics;
 use crate::queries::PayoutQueries;
@@ -61,6 +62,7 @@ pub struct PayoutService {
     blocks: Running<BlockStep>,
     payouts: Running<PayoutStep>,
     scans: Running<ScanStep>,
+    credits: Running<CreditStep>,
     wallet: WalletWatch,
     queries: PayoutQueries,
     stop: watch::Sender<bool>,
@@ -85,6 +87,7 @@ impl PayoutService {
             blocks: Running::start(&ctx, stopped.clone(), BlockSettler::new),
             payouts,
             scans: Running::start(&ctx, stopped.clone(), Scanner::new),
+            credits: Running::start(&ctx, stopped.clone(), CreditRunner::new),
             wallet: WalletWatch::start(&ctx, stopped),
             queries: PayoutQueries::new(ctx, insight.unwrap_or_default()),
             stop,
@@ -99,11 +102,13 @@ impl PayoutService {
         let mut alarms = self.blocks.alarms();
         alarms.extend(self.payouts.alarms());
         alarms.extend(self.scans.alarms());
+        alarms.extend(self.credits.alarms());
         alarms.extend(self.wallet.alarms());
         ServiceStatus {
             running: self.blocks.is_running()
                 && self.payouts.is_running()
-                && self.scans.is_running(),
+                && self.scans.is_running()
+                && self.credits.is_running(),
             blocks,
             blocks_acted,
             payouts,
@@ -125,6 +130,7 @@ impl PayoutService {
         self.blocks.ended().await;
         self.payouts.ended().await;
         self.scans.ended().await;
+        self.credits.ended().await;
         self.wallet.ended().await;
     }
 }

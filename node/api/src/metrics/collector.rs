@@ -36,6 +36,7 @@ struct Books {
     accounts: Accounts,
     open_payout: Option<Payout>,
     is_paused: bool,
+    is_credit_due: bool,
     bans: u64,
     lateness: Lateness,
     network_fees: Option<NetworkFees>,
@@ -107,6 +108,7 @@ impl Books {
             accounts: view.accounts()?,
             open_payout: view.open_payout()?,
             is_paused: view.payouts_paused()?.is_some(),
+            is_credit_due: view.is_credit_due(now_ms)?,
             lateness: view.lateness()?,
             network_fees: view.network_fees()?,
             strays: view.stray_counts()?,
@@ -125,6 +127,9 @@ impl Books {
         super::network::collect(self.network_fees, self.strays, families);
         let help = "Workers that all nodes refuse for the time being.";
         families.push(gauge("raftpool_bans", help, self.bans as f64));
+        let help = "Whether the daily run of rebates, commissions and bonuses has steps left.";
+        let is_due = number(self.is_credit_due);
+        families.push(gauge("raftpool_credits_due", help, is_due));
     }
 
     fn collect_accounts(&self, families: &mut Vec<MetricFamily>) {
@@ -143,6 +148,8 @@ impl Books {
             ("fee_budget", self.accounts.fee_budget_atomic),
             ("rounding", self.accounts.rounding_atomic),
             ("donations", self.accounts.donations_atomic),
+            ("incentives", self.accounts.incentives_atomic),
+            ("bonus", self.accounts.bonus_atomic),
             ("expected", self.accounts.expected_atomic),
             ("immature", self.accounts.immature_atomic),
         ];

@@ -44,7 +44,7 @@ alerts! {
     Warning: NodeDown, NodeStoppedBefore, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         PayoutsPaused, PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
-        BackupNotCopied, AccountsKeyMismatch, NoticesStuck;
+        BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue;
     Info: MixedVersions, DrainedTooLong;
 }
 
@@ -69,6 +69,7 @@ impl Alert {
             "approval_wanted" => Self::ApprovalWanted,
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,
+            "credits_overdue" => Self::CreditsOverdue,
             _ => Self::PayoutAlarm,
         })
     }

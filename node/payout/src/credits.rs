@@ -1,0 +1,122 @@
+//! Takes the steps of the daily run, which credits rebates, commissions and bonuses.
+//!
+//! The books say which step is next, so a proposal too many, of whichever node, credits nothing twice.
+//! Credits only move money between accounts: no wallet or daemon is asked, and a pause of payouts does
+//! not hold them up.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_ledger::command::{CreditMiners, command::Body};
+use tokio::time::Instant;
+
+use crate::PayoutPoint;
+use crate::alarm::{AlarmKind, Alarms};
+use crate::context::{Context, Proposal};
+use crate::control_loop::{ControlLoop, Step};
+use crate::obstacle::Obstacle;
+
+/// The rest after a step, in times what the step took. Shares wait while one is applied, and a busy
+/// log makes steps slow, so the run gives way the more the busier the pool is.
+const REST_FACTOR: u32 = 4;
+/// A step that waited for a distant or lost majority has not kept the books busy all that time.
+const REST_MAX: Duration = Duration::from_millis(500);
+/// A run that is due for so long is an alarm.
+const OVERDUE: Duration = Duration::from_secs(3_600);
+
+/// What one look at the daily run led to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum CreditStep {
+    NotLeading,
+    NotDue,
+    Waiting(Obstacle),
+    Taken,
+}
+
+pub(crate) struct CreditRunner {
+    ctx: Arc<Context>,
+    alarms: Arc<Alarms>,
+    /// Since when this node has seen the run due, while it leads.
+    due_since: Option<Instant>,
+}
+
+impl ControlLoop for CreditRunner {
+    type Step = CreditStep;
+
+    const NAME: &'static str = "credits";
+
+    /// Takes a step if one is due, and rests after it.
+    async fn step(&mut self) -> CreditStep {
+        let step = match self.ctx.leading_term() {
+            Some(_) => self.advance().await.unwrap_or_else(CreditStep::Waiting),
+            None => CreditStep::NotLeading,
+        };
+        if matches!(step, CreditStep::NotLeading | CreditStep::NotDue) {
+            self.due_since = None;
+            self.alarms.clear_all();
+        }
+        if self.due_since.is_some_and(|due| due.elapsed() >= OVERDUE) {
+            let detail = format!("the daily run of credits has been due for over an hour; {step}");
+            self.alarms
+                .raise(AlarmKind::CreditsOverdue, detail, self.ctx.now_ms());
+        }
+        step
+    }
+}
+
+impl CreditRunner {
+    pub(crate) fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
+        Self {
+            ctx,
+            alarms,
+            due_since: None,
+        }
+    }
+
+    async fn advance(&mut self) -> Result<CreditStep, Obstacle> {
+        let (now_ms, metrics) = (self.ctx.now_ms(), &self.ctx.metrics);
+        if !self.ctx.read(|view| view.is_credit_due(now_ms))? {
+            if let Some(due) = self.due_since {
+                metrics.credit_runs.inc();
+                let took_ms = due.elapsed().as_millis();
+                tracing::info!(took_ms, "the daily run of credits has ended");
+            }
+            return Ok(CreditStep::NotDue);
+        }
+        let began = Instant::now();
+        self.due_since.get_or_insert(began);
+        let proposal = Proposal {
+            step: "credit_miners",
+            before: PayoutPoint::BeforeCredit,
+            after: PayoutPoint::AfterCredit,
+            body: Body::CreditMiners(CreditMiners {}),
+        };
+        self.ctx.propose(proposal).await?;
+        let took = began.elapsed();
+        metrics.credit_step_seconds.observe(took.as_secs_f64());
+        tokio::time::sleep((took * REST_FACTOR).min(REST_MAX)).await;
+        Ok(CreditStep::Taken)
+    }
+}
+
+impl Step for CreditStep {
+    fn has_acted(&self) -> bool {
+        *self == Self::Taken
+    }
+
+    fn is_leading(&self) -> bool {
+        *self != Self::NotLeading
+    }
+}
+
+impl fmt::Display for CreditStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NotLeading => write!(f, "another node is in charge"),
+            Self::NotDue => write!(f, "no day is to be credited"),
+            Self::Waiting(obstacle) => write!(f, "waiting: {obstacle}"),
+            Self::Taken => write!(f, "its steps go on"),
+        }
+    }
+}
