@@ -47,6 +47,7 @@ test: lint build test-tools ## formatting, lints and every test
 
 browser: build ## the pages in Chromium, against three nodes; leaves pictures in dashboard/e2e/shots
 	@ops/setup/dashboard.sh --browser
+	cargo build --locked --workspace --bin raftpool-under-test
 	cd dashboard && npm run --silent browser
 
 lint: setup dashboard ## formatting and lints, without changing anything
@@ -78,6 +79,7 @@ bench: release ## print the measured figures, optimised build
 	cargo bench --locked --workspace --bench api
 	cargo bench --locked --workspace --bench users
 	cargo bench --locked --workspace --bench accounts
+	cargo bench --locked --workspace --bench credits
 	cargo bench --locked --workspace --bench attack
 	cargo bench --locked --workspace --bench vardiff
 	cargo bench --locked --workspace --bench pool

@@ -2,6 +2,7 @@
 
 use std::io::IsTerminal;
 use std::os::unix::fs::MetadataExt;
+use std::sync::OnceLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use raftpool_ledger::Clock;
@@ -12,6 +13,8 @@ use crate::config::{LogFormat, LogSection};
 
 /// Open files besides miners' connections: those of the store, of peers and of the API.
 pub const OTHER_FILES: u64 = 2_048;
+
+static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
 
 /// The machine's clock.
 #[derive(Debug, Clone, Copy)]
@@ -28,7 +31,14 @@ pub fn now_ms() -> u64 {
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    let now_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
+    SHIFT.get().map_or(now_ms, |shift| shift(now_ms))
+}
+
+/// Has this process see the machine's time through `shift`, so that tests can pass midnight. The
+/// program that is shipped never calls it.
+pub fn shift_clock(shift: fn(u64) -> u64) {
+    SHIFT.get_or_init(|| shift);
 }
 
 /// Who runs this program, for the record: the user behind `sudo`, when there is one.

@@ -3,8 +3,10 @@
 //! Members come and go while other tasks mine and ask, so everything is behind shared references:
 //! whoever needs the nodes asks for [`ClusterPool::members`] each time.
 
+mod clock;
 mod commands;
 mod crash;
+mod inside;
 mod member;
 mod strays;
 
@@ -50,6 +52,8 @@ pub struct ClusterOptions {
     pub sabotage: Option<&'static str>,
     /// Whether [`ClusterPool::order_crash`] can end a node at a step of a payout.
     pub has_crash_file: bool,
+    /// Whether [`ClusterPool::set_clock`] moves the nodes' clocks.
+    pub has_clock_file: bool,
     /// Decides the jitter of slow links.
     pub seed: u64,
     /// Each node has a host of its own; such a cluster is plain.
@@ -76,6 +80,7 @@ impl Default for ClusterOptions {
             log_entries_kept: 100,
             sabotage: None,
             has_crash_file: false,
+            has_clock_file: false,
             seed: 0,
             hosts: None,
             program: None,

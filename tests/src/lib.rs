@@ -38,6 +38,8 @@ pub mod prometheus;
 
 pub mod story;
 
+pub mod credits;
+
 pub mod cluster;
 
 pub mod proxy;

@@ -1,7 +1,9 @@
 //! Switches of the program that tests run, read from the environment: a disk that fails as a file says,
-//! an end at a step of a payout, and ways to break the pool's promises on purpose, so that whoever looks
-//! for broken promises can be seen to find them. The program that is shipped has none of them.
+//! a clock that jumps, an end at a step of a payout, and ways to break the pool's promises on purpose, so
+//! that whoever looks for broken promises can be seen to find them. The program that is shipped has none
+//! of them.
 
+mod clock;
 mod crash;
 mod faults;
 mod sabotaged;
@@ -15,6 +17,7 @@ use raftpool::node::Interference;
 use raftpool_ledger::Cluster;
 use raftpool_store::Fault;
 
+pub use clock::{CLOCK_FILE_VARIABLE, shift_clock};
 use crash::{CRASH_FILE_VARIABLE, CRASH_VARIABLE, crash_hook};
 use faults::Faults;
 use sabotaged::{Sabotage, Sabotaged};

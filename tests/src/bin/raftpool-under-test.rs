@@ -6,5 +6,6 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    raftpool_tests::switches::shift_clock();
     raftpool::command::main(raftpool_tests::switches::read)
 }

@@ -7,7 +7,8 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 use super::{ClusterPool, Member};
-use crate::processes::{executable, strings};
+use crate::command::holds;
+use crate::processes::{DEADLINE, executable, strings};
 use crate::wait;
 
 /// Longest time one command may take: a change waits for the cluster, but not for ever.
@@ -128,6 +129,23 @@ impl ClusterPool {
             }
         }
         bail!("nobody tells the cluster's status: {complaint}")
+    }
+
+    /// Waits until the books of all nodes verify, with the same digest at the same index.
+    ///
+    /// # Errors
+    /// At the deadline, with what they said last.
+    pub async fn wait_same_books(&self) -> Result<()> {
+        wait::until("all nodes have the same books", DEADLINE, || async {
+            let mut books = Vec::new();
+            for member in self.members() {
+                books.push(member.process.tell(&["ledger", "verify"], &[])?);
+            }
+            ensure!(books.iter().all(|each| *each == books[0]), "{books:?}");
+            holds(&books[0], "every invariant holds")?;
+            Ok(Some(()))
+        })
+        .await
     }
 
     /// Waits until the cluster says that all is well, and returns what it says. Blocks that a node took

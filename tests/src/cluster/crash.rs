@@ -15,7 +15,8 @@ pub(super) fn file_in(root: &Path) -> PathBuf {
 
 impl ClusterPool {
     /// Orders the node that first meets a step to end there, or with `pause:` before the name to
-    /// stop there. Only for clusters with [`super::ClusterOptions::has_crash_file`].
+    /// stop there; each further line is the next order. Only for clusters with
+    /// [`super::ClusterOptions::has_crash_file`].
     ///
     /// # Errors
     /// When the file cannot be written.

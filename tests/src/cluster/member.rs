@@ -13,6 +13,7 @@ use crate::devnet::SimulatedNetwork;
 use crate::disk::LimitedDisk;
 use crate::node::NodeProcess;
 use crate::proxy::{Front, Ways, source_address};
+use crate::switches::CLOCK_FILE_VARIABLE;
 
 /// Names a file in which a test orders faults of the disk.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
@@ -62,6 +63,10 @@ impl Member {
         if options.has_crash_file {
             let crash_file = super::crash::file_in(root).display().to_string();
             environment.push((CRASH_FILE_VARIABLE.to_owned(), crash_file));
+        }
+        if options.has_clock_file {
+            let clock_file = super::clock::file_in(root).display().to_string();
+            environment.push((CLOCK_FILE_VARIABLE.to_owned(), clock_file));
         }
         if let Some(sabotage) = options.sabotage {
             environment.push((SABOTAGE_VARIABLE.to_owned(), sabotage.to_owned()));

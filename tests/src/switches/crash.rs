@@ -3,7 +3,7 @@
 //!
 //! The step is named once and for all when the process starts, or by a file that comes and goes
 //! while it runs. Several nodes may look into the same file: the first one that meets the step
-//! takes the file away, and no other one acts on it.
+//! takes the file away, and no other one acts on it. Further lines of the file are the next orders.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -76,7 +76,8 @@ impl Order {
 /// extension becomes this process's id, so that whoever gave the order sees who carries it out.
 fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
     let text = std::fs::read_to_string(file).ok()?;
-    let (order, wanted) = Order::parse(&text)
+    let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
+    let (order, wanted) = Order::parse(first)
         .inspect_err(|error| tracing::error!(error = format!("{error:#}"), "unknown order"))
         .ok()?;
     if wanted != point {
@@ -84,7 +85,14 @@ fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
     }
     // Of several nodes that have read it, only one finds a file to rename.
     let taken = file.with_extension(std::process::id().to_string());
-    std::fs::rename(file, taken).is_ok().then_some(order)
+    std::fs::rename(file, taken).ok()?;
+    // Before this node ends, so that the next leader cannot be sooner than its order.
+    if !rest.is_empty()
+        && let Err(error) = std::fs::write(file, rest)
+    {
+        tracing::error!(%error, "the next orders are lost");
+    }
+    Some(order)
 }
 
 fn end(point: PayoutPoint) -> ! {

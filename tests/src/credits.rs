@@ -1,0 +1,202 @@
+//! Books that wait for a daily run, written straight into the log, and the leader's loops over them.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use anyhow::{Result, ensure};
+use raftpool_chain::{Address, DaemonSet, Network};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    Account, BatchId, BonusRules, ChangeByOwner, CredentialKind, CreditMiners, CreditShares,
+    FeeTier, Incentives, OpenOwnerSession, Role, Scheme, SetReferrer, Settings, Share,
+};
+use raftpool_ledger::incentives::start_ms;
+use raftpool_ledger::owners::{CHALLENGE_BYTES, SESSION_TIME_MAX_MS, session_hash};
+use raftpool_ledger::testing::{
+    as_user, change_settings, create_user, follow_address, log_in, move_funds, sample_share,
+};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
+use raftpool_payout::PayoutParts;
+
+use crate::processes::MINERS;
+
+/// A Sunday, for books that need no real time.
+pub const SUNDAY: u64 = 20_002;
+/// What a share of weight 1 is worth before its fee of 2 %.
+pub const SHARE_ATOMIC: u64 = 2_500_000;
+/// What the operator puts into the pot.
+pub const POT_ATOMIC: u64 = 10_000_007;
+
+/// The middle of a day, from which no test lasts until midnight.
+pub fn noon_ms(day: u64) -> u64 {
+    start_ms(day).midpoint(start_ms(day + 1))
+}
+
+/// A share of PPS; each unit of its weight is 1.6 hashes per second over 30 days.
+pub fn paid_share(miner: &str, weight: u64) -> Share {
+    Share {
+        scheme: Scheme::Pps.into(),
+        expected_reward_atomic: 64 * SHARE_ATOMIC,
+        ..sample_share(miner, weight << 22, 64 << 22)
+    }
+}
+
+/// Proposes commands by a clock of its own, which stands until it is set.
+///
+/// Every method fails when the books cannot be read, or a command is not committed or is refused.
+pub struct Writer {
+    cluster: Arc<dyn Cluster>,
+    time_ms: AtomicU64,
+    sequence: AtomicU64,
+}
+
+impl Clock for Writer {
+    fn now_ms(&self) -> u64 {
+        self.time_ms.load(Ordering::SeqCst)
+    }
+}
+
+impl Writer {
+    /// Begins at noon of a day.
+    pub fn new(cluster: Arc<dyn Cluster>, day: u64) -> Arc<Self> {
+        Arc::new(Self {
+            cluster,
+            time_ms: noon_ms(day).into(),
+            sequence: 1.into(),
+        })
+    }
+
+    /// Moves its clock.
+    pub fn set_clock(&self, time_ms: u64) {
+        self.time_ms.store(time_ms, Ordering::SeqCst);
+    }
+
+    /// Reads the books.
+    pub fn view<T: Send>(
+        &self,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    ) -> Result<T> {
+        Ok(read(&*self.cluster, |state| {
+            query(&LedgerView::new(state))
+        })?)
+    }
+
+    /// Whether the daily run has steps left.
+    pub fn is_due(&self) -> Result<bool> {
+        self.view(|view| view.is_credit_due(self.now_ms()))
+    }
+
+    /// Proposes one command.
+    pub async fn propose(&self, body: Body) -> Result<()> {
+        let command = compose("test", self.now_ms(), body);
+        let outcome = self.cluster.propose(command).await?.outcome;
+        let is_done = match &outcome {
+            Outcome::Rejected(_) | Outcome::AlreadyCredited => false,
+            Outcome::SharesCredited { refused, .. } => refused.is_empty(),
+            _ => true,
+        };
+        ensure!(is_done, "{outcome:?}");
+        Ok(())
+    }
+
+    /// Books a batch, as a node that no cluster has.
+    pub async fn book(&self, shares: Vec<Share>) -> Result<()> {
+        let batch = BatchId {
+            node_id: 99,
+            epoch: 1,
+            sequence: self.sequence.fetch_add(1, Ordering::SeqCst),
+        };
+        let command = CreditShares {
+            batch: Some(batch),
+            shares,
+            workers: Vec::new(),
+        };
+        self.propose(Body::CreditShares(command)).await
+    }
+
+    /// Offers PPS with a rebate of 10 %, or 25 % from 4 hashes per second; of the rest 20 % go to the
+    /// referrer and 10 % into a weekly pot for all. Takes yesterday's run, which has nothing to credit.
+    pub async fn offer(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
+        let tier = |hashrate_min, rebate_bps| FeeTier {
+            hashrate_min,
+            days_min: 1,
+            rebate_bps,
+        };
+        let incentives = Incentives {
+            tiers: vec![tier(0, 1_000), tier(4, 2_500)],
+            referral_bps: 2_000,
+            bonus: Some(BonusRules {
+                days_min: 1,
+                fee_part_bps: 1_000,
+                ..BonusRules::default()
+            }),
+            ..Incentives::default()
+        };
+        for body in [
+            change_settings(Settings {
+                pps_offered: true,
+                pps_fee_bps: 200,
+                incentives: Some(incentives.into()),
+                ..settings
+            }),
+            move_funds(Account::Deposits, Account::Reserve, reserve_atomic),
+            move_funds(Account::Deposits, Account::Bonus, POT_ATOMIC),
+        ] {
+            self.propose(body).await?;
+        }
+        while self.is_due()? {
+            self.propose(Body::CreditMiners(CreditMiners {})).await?;
+        }
+        Ok(())
+    }
+
+    /// Makes a user whose commissions go to `payee`, and binds a miner to it.
+    pub async fn refer(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
+        // Its name, its session and its code.
+        let word = format!("referrer{user_id}");
+        let (code, hash) = (word.clone(), session_hash(&word));
+        let referrer = SetReferrer {
+            code,
+            payee: payee.into(),
+        };
+        let binding = ChangeByOwner {
+            miner: miner.into(),
+            session_hash: hash.to_vec(),
+            referral_code: word.clone(),
+            ..ChangeByOwner::default()
+        };
+        for body in [
+            create_user(user_id, &word, Role::default()),
+            log_in(user_id, CredentialKind::Session, &word),
+            follow_address(&word, payee),
+            as_user(&word, Change::SetReferrer(referrer)),
+            Body::OpenOwnerSession(OpenOwnerSession {
+                miner: miner.into(),
+                session_hash: hash.to_vec(),
+                challenge: vec![0; CHALLENGE_BYTES],
+                expires_at_ms: self.now_ms() + SESSION_TIME_MAX_MS,
+            }),
+            Body::ChangeByOwner(binding),
+        ] {
+            self.propose(body).await?;
+        }
+        Ok(())
+    }
+
+    /// What the leader's loops work with: these books and this clock, and neither wallet nor daemon.
+    pub fn payout_parts(self: &Arc<Self>) -> Result<PayoutParts> {
+        Ok(PayoutParts {
+            cluster: self.cluster.clone(),
+            clock: self.clone(),
+            daemons: DaemonSet::start(Vec::new(), Network::Devnet),
+            wallet: None,
+            pool_address: Address::parse(MINERS[0], Network::Devnet)?,
+            network: Network::Devnet,
+            registry: Default::default(),
+            step_hook: None,
+        })
+    }
+}

@@ -1,0 +1,107 @@
+//! Miners whose Sunday takes two steps of each phase, and what they must get, computed by hand.
+
+use anyhow::{Context, Result, ensure};
+use raftpool_chain::signature::SigningKey;
+use raftpool_chain::{Address, Network};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{PausePayouts, Settings};
+use raftpool_ledger::incentives::MINERS_PER_STEP;
+use raftpool_ledger::view::{JournalQuery, LedgerView, entry_kind_name};
+use raftpool_tests::credits::{POT_ATOMIC, SHARE_ATOMIC, Writer, paid_share};
+
+/// What the run writes into the journal, step by step.
+pub const STEPS: [&str; 6] = [
+    "rebates_paid",
+    "rebates_paid",
+    "commissions_paid",
+    "commissions_paid",
+    "bonus_paid",
+    "bonus_paid",
+];
+const MINERS: usize = MINERS_PER_STEP + 3;
+
+/// Each one was referred by the one before it, and the first by the last.
+pub struct Crowd(pub Vec<String>);
+
+impl Crowd {
+    pub fn new() -> Result<Self> {
+        let address = |number: usize| {
+            let key = SigningKey::from_uniform_bytes(&[u8::try_from(number)?; 64]);
+            Ok(Address::from_key(key.public_key(), Network::Devnet)?.to_string())
+        };
+        (1..=MINERS).map(address).collect::<Result<_>>().map(Self)
+    }
+
+    /// Books the day's work, with payouts paused.
+    pub async fn work(&self, writer: &Writer, settings: Settings) -> Result<()> {
+        writer.offer(settings, 100_000_000_000).await?;
+        let pause = PausePayouts {
+            paused: true,
+            reason: "test".into(),
+            ..PausePayouts::default()
+        };
+        writer.propose(Body::PausePayouts(pause)).await?;
+        let shares = (0..MINERS).map(|miner| paid_share(&self.0[miner], weight(miner)));
+        writer.book(shares.collect()).await?;
+        for (user_id, miner) in (1..).zip(0..MINERS) {
+            let (payee, referred) = (&self.0[miner], &self.0[next(miner)]);
+            writer.refer(user_id, payee, referred).await?;
+        }
+        Ok(())
+    }
+
+    pub fn is_credited_once(&self, view: &LedgerView<'_>, day: u64) -> Result<()> {
+        for (miner, address) in self.0.iter().enumerate() {
+            let credits = view.credits(address, None, 2)?;
+            let [credit] = credits[..] else {
+                anyhow::bail!("miner {miner} has {credits:?}");
+            };
+            let part = view.bonus_part(day, address)?.context("no bonus")?;
+            let found = [
+                credit.rebate_atomic,
+                credit.commission_atomic,
+                part.amount_atomic,
+            ];
+            ensure!(
+                credit.day == day && found == credits_of(miner),
+                "miner {miner}: {found:?}"
+            );
+            let books = view.miner(address)?.context("no miner")?;
+            ensure!(books.earned_atomic == earned(miner), "{books:?}");
+        }
+        let journal = view.journal(JournalQuery::After(None), 100)?;
+        let entries = journal.iter().filter(|entry| entry.day.is_some());
+        let kinds: Vec<_> = entries.map(|entry| entry_kind_name(entry.kind)).collect();
+        ensure!(kinds == STEPS, "{kinds:?}");
+        ensure!(view.accounts()?.incentives_atomic == 0);
+        let violations = view.verify()?;
+        ensure!(violations.is_empty(), "{violations:?}");
+        Ok(())
+    }
+}
+
+/// For its work and by the run.
+pub fn earned(miner: usize) -> u64 {
+    weight(miner) * SHARE_ATOMIC - fee(miner) + credits_of(miner).iter().sum::<u64>()
+}
+
+/// Rebate, commission and bonus.
+fn credits_of(miner: usize) -> [u64; 3] {
+    let rebate = |miner| fee(miner) / if weight(miner) >= 3 { 4 } else { 10 };
+    let paid = |miner| fee(miner) - rebate(miner);
+    let pot = POT_ATOMIC + (0..MINERS).map(|each| paid(each) / 10).sum::<u64>();
+    let bonus = pot * weight(miner) / (0..MINERS).map(weight).sum::<u64>();
+    [rebate(miner), paid(next(miner)) / 5, bonus]
+}
+
+fn fee(miner: usize) -> u64 {
+    weight(miner) * SHARE_ATOMIC / 50
+}
+
+fn weight(miner: usize) -> u64 {
+    1 + miner as u64 % 4
+}
+
+fn next(miner: usize) -> usize {
+    (miner + 1) % MINERS
+}

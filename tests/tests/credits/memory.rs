@@ -1,0 +1,215 @@
+//! The leader's real loop over books in memory, with payouts paused and without wallet or daemon. Its
+//! timers are simulated: no wait here takes any time.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_ledger::cluster::{
+    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
+};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Command, CreditMiners};
+use raftpool_ledger::incentives::start_ms;
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::{
+    Fault, MemoryCluster, change_settings, finalize_version, sample_settings,
+};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, compose};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutPoint, PayoutService, StepHook};
+use raftpool_tests::credits::{SUNDAY, Writer, noon_ms};
+use tokio::time::{Instant, sleep};
+
+use crate::crowd::{Crowd, STEPS};
+
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// What befalls one proposal.
+#[derive(Debug, Clone, Copy)]
+enum Trouble {
+    Killed(PayoutPoint),
+    Fails(Fault),
+    /// That of a deposed leader arrives just before it.
+    Overtaken,
+}
+
+const TROUBLES: [Trouble; 6] = [
+    Trouble::Killed(PayoutPoint::BeforeCredit),
+    Trouble::Killed(PayoutPoint::AfterCredit),
+    Trouble::Fails(Fault::NotAccepted),
+    Trouble::Fails(Fault::UnknownLost),
+    Trouble::Fails(Fault::UnknownApplied),
+    Trouble::Overtaken,
+];
+
+async fn sunday() -> Result<(Crowd, MemoryState)> {
+    let (crowd, ledger) = (Crowd::new()?, Arc::new(MemoryCluster::new()));
+    let writer = Writer::new(ledger.clone(), SUNDAY);
+    writer.propose(change_settings(sample_settings())).await?;
+    writer.propose(finalize_version(1)).await?;
+    crowd.work(&writer, sample_settings()).await?;
+    Ok((crowd, ledger.state()))
+}
+
+fn start(writer: &Arc<Writer>, hook: Option<StepHook>) -> Result<PayoutService> {
+    let mut parts = writer.payout_parts()?;
+    parts.step_hook = hook;
+    Ok(PayoutService::start(PayoutConfig::default(), parts)?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_any_two_troubles_at_any_two_proposals_each_miner_is_credited_once() -> Result<()> {
+    let (crowd, state) = sunday().await?;
+    // A proposal that fails makes one more.
+    let all = (0..=STEPS.len()).flat_map(|place| TROUBLES.map(|trouble| (place, trouble)));
+    for first in all.clone() {
+        for second in all.clone().filter(|second| second.0 > first.0) {
+            let ledger = Arc::new(MemoryCluster::with_state(state.clone()));
+            let ran = run_with(&ledger, [first, second]).await;
+            ran.and_then(|()| crowd.is_credited_once(&LedgerView::new(&ledger.state()), SUNDAY))
+                .with_context(|| format!("{first:?} and {second:?}"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Takes the run to its end, with a new process for each that is killed.
+async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Trouble); 2]) -> Result<()> {
+    let (writer, ledger) = (Writer::new(ledger.clone(), SUNDAY + 1), ledger.clone());
+    let proposals = Arc::new(AtomicUsize::new(0));
+    let begun = proposals.clone();
+    let hook: StepHook = Arc::new(move |point| {
+        let is_before = point == PayoutPoint::BeforeCredit;
+        begun.fetch_add(is_before.into(), Ordering::SeqCst);
+        let place = begun.load(Ordering::SeqCst) - 1;
+        match plan.iter().find(|planned| planned.0 == place) {
+            Some((_, Trouble::Killed(at))) if *at == point => {
+                std::panic::resume_unwind(Box::new(()))
+            }
+            Some((_, Trouble::Fails(fault))) if is_before => ledger.fail_next(1, *fault),
+            Some((_, Trouble::Overtaken)) if is_before => {
+                let step = Body::CreditMiners(CreditMiners {});
+                let late = ledger.propose_now(compose("node 2", noon_ms(SUNDAY + 1), step));
+                late.expect("no fault is ordered");
+            }
+            _ => {}
+        }
+    });
+    loop {
+        let service = start(&writer, Some(hook.clone()))?;
+        sleep(3 * PayoutConfig::default().step_interval).await;
+        let has_survived = service.status().running;
+        service.shutdown().await;
+        let proposals = proposals.load(Ordering::SeqCst);
+        ensure!((plan[0].0 + 1..=STEPS.len() + plan.len()).contains(&proposals));
+        if has_survived {
+            return Ok(());
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_leader_proposes_and_only_from_midnight_until_the_run_has_ended() -> Result<()> {
+    let ledger = Arc::new(MemoryCluster::with_state(sunday().await?.1));
+    let writer = Writer::new(ledger.clone(), SUNDAY);
+    let parts = writer.payout_parts()?;
+    let registry = parts.registry.clone();
+    let _service = PayoutService::start(PayoutConfig::default(), parts)?;
+    let midnight_ms = start_ms(SUNDAY + 1);
+    for (time_ms, leader, proposals) in [
+        (midnight_ms - 1, 1, 0),
+        (midnight_ms, 2, 0),
+        (midnight_ms, 1, STEPS.len()),
+        (noon_ms(SUNDAY + 1), 1, STEPS.len()),
+    ] {
+        writer.set_clock(time_ms);
+        ledger.set_leadership(Leadership {
+            leader_id: Some(leader),
+            ..ledger.leadership()
+        });
+        sleep(MINUTE).await;
+        ensure!(ledger.proposal_count() == proposals, "{time_ms} {leader}");
+    }
+    let families = registry.gather();
+    let metric = |name: &'static str| {
+        let family = families.iter().find(|family| family.name() == name);
+        family.map(|family| &family.get_metric()[0]).context(name)
+    };
+    let steps = metric("raftpool_payout_credit_step_seconds")?.get_histogram();
+    ensure!(steps.get_sample_count() == STEPS.len() as u64);
+    let runs = metric("raftpool_payout_credit_runs_total")?.get_counter();
+    ensure!(runs.get_value() == 1.0);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_that_is_due_for_an_hour_is_an_alarm_with_its_cause_until_it_ends() -> Result<()> {
+    let (crowd, state) = sunday().await?;
+    let ledger = Arc::new(MemoryCluster::with_state(state));
+    ledger.fail_next(1_000, Fault::NotAccepted);
+    let service = start(&Writer::new(ledger.clone(), SUNDAY + 1), None)?;
+    let alarm = || {
+        let mut alarms = service.status().alarms.into_iter();
+        alarms.find(|alarm| alarm.kind == AlarmKind::CreditsOverdue)
+    };
+    sleep(59 * MINUTE).await;
+    ensure!(alarm().is_none());
+    sleep(2 * MINUTE).await;
+    let detail = alarm().context("no alarm")?.detail;
+    ensure!(detail.contains("switched off by the test"), "{detail}");
+    ledger.heal();
+    sleep(MINUTE).await;
+    ensure!(alarm().is_none());
+    crowd.is_credited_once(&LedgerView::new(&ledger.state()), SUNDAY)
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_rest_after_a_step_is_four_times_what_it_took_and_half_a_second_at_most() -> Result<()>
+{
+    let state = sunday().await?.1;
+    for (step_ms, rest_ms) in [(10, 40), (100, 400), (1_000, 500)] {
+        let ledger = MemoryCluster::with_state(state.clone());
+        let slow = Slow(ledger, Duration::from_millis(step_ms));
+        let (sender, times) = std::sync::mpsc::channel();
+        let hook = Arc::new(move |_| sender.send(Instant::now()).expect("the test listens"));
+        let service = start(&Writer::new(Arc::new(slow), SUNDAY + 1), Some(hook))?;
+        sleep(MINUTE).await;
+        service.shutdown().await;
+        // From the end of each step to the beginning of the next.
+        let times: Vec<Instant> = times.try_iter().skip(1).collect();
+        let rests = times.chunks_exact(2).map(|pair| pair[1] - pair[0]);
+        let rests: Vec<_> = rests.map(|rest| rest.as_millis()).collect();
+        ensure!(rests == [rest_ms; STEPS.len() - 1], "{rests:?}");
+    }
+    Ok(())
+}
+
+/// Books whose every commit takes so long.
+struct Slow(MemoryCluster, Duration);
+
+impl Cluster for Slow {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        Box::pin(async move {
+            sleep(self.1).await;
+            self.0.propose_now(command)
+        })
+    }
+
+    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+        self.0.read(query)
+    }
+
+    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
+        self.0.linearize()
+    }
+
+    fn leadership(&self) -> Leadership {
+        self.0.leadership()
+    }
+
+    fn watch(&self) -> BoxStream<ClusterEvent> {
+        self.0.watch()
+    }
+}
