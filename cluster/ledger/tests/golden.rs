@@ -7,6 +7,8 @@
 // What tests are made of may stop a test like the tests themselves.
 #![allow(clippy::unwrap_used)]
 
+#[path = "golden/incentives.rs"]
+mod incentives;
 #[path = "golden/story.rs"]
 mod story;
 #[path = "golden/users.rs"]
@@ -19,6 +21,7 @@ use std::path::PathBuf;
 use prost::Message;
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::{COMMAND_NAMES, RECORD_KINDS};
 use raftpool_ledger::view::LedgerView;
@@ -70,8 +73,13 @@ fn a_recorded_log_gives_the_recorded_state_for_ever() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::create_dir_all(path("")).unwrap();
         let commands = story().into_iter().zip(1_u64..);
+        let (mut day, mut was_step) = (0, false);
         let lines = commands.map(|(body, position)| {
-            let command = compose("golden", 200_000 * position, body);
+            // Four days pass before each daily run: the first Monday is day 4.
+            let is_step = body == incentives::STEP;
+            day += 4 * u64::from(is_step && !was_step);
+            was_step = is_step;
+            let command = compose("golden", start_ms(day) + 200_000 * position, body);
             hex(&command.encode_to_vec()) + "\n"
         });
         std::fs::write(path("log.txt"), lines.collect::<String>()).unwrap();
@@ -124,6 +132,16 @@ fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
     );
 }
 
+/// Nor that incentives have, while they are off.
+#[test]
+fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
+    let (state, _) = replay(&recorded()[..88]);
+    assert_eq!(
+        hex(&LedgerView::new(&state).digest().unwrap()),
+        "8f8c2350ab6c29b44fad25da384d71676ef634b138a89a27d07d7b898850685a"
+    );
+}
+
 /// What is recorded is what the program writes today, and nothing of it is left out.
 #[test]
 fn the_recorded_log_has_every_kind_of_command_and_record() {
@@ -173,12 +191,16 @@ fn a_full_scan_finds_every_missing_record_and_every_false_key() {
         }
     }
     let indexes = [
-        0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79,
+        0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83,
     ];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());
             wrong[12.min(key.len() - 1)] ^= 1;
+            // Neighbours with lines in one entry have each other's key, which is no damage.
+            if state.pairs().get(&wrong) == Some(value) {
+                continue;
+            }
             damaged.commit([(wrong, Some(value.clone()))].into());
             if verify(&damaged).unwrap().is_empty() {
                 missed.push(format!("{} too many", hex(key)));

@@ -6,12 +6,18 @@
 // What tests are made of may stop a test like the tests themselves.
 #![allow(clippy::unwrap_used)]
 
+#[path = "properties/incentives.rs"]
+mod incentives;
 #[path = "properties/model.rs"]
 mod model;
 #[path = "properties/owners.rs"]
 mod owners;
+#[path = "properties/people.rs"]
+mod people;
 #[path = "properties/rules.rs"]
 mod rules;
+#[path = "properties/seasons.rs"]
+mod seasons;
 #[path = "properties/steps.rs"]
 mod steps;
 
@@ -66,16 +72,17 @@ impl Log {
         log
     }
 
-    fn append(&mut self, state: &mut MemoryState, term: u64, command: Command) {
+    fn append(&mut self, state: &mut MemoryState, term: u64, command: Command) -> Outcome {
         let entry = EntryContext {
             index: self.entries.len() as u64 + 1,
             term,
         };
         let mut overlay = Overlay::new(state);
-        apply(&mut overlay, entry, &command).unwrap();
+        let outcome = apply(&mut overlay, entry, &command).unwrap();
         let changes = overlay.into_changes();
         state.commit(changes);
         self.entries.push((entry, command));
+        outcome
     }
 
     /// Applies all entries, committing after every `chunk` of them.
@@ -123,6 +130,8 @@ fn random_stories_reach_every_outcome() {
         "acknowledge_block",
         "close_owner_session",
         "change_by_owner",
+        // It needs days to pass: `properties/seasons.rs`.
+        "credit_miners",
     ];
     // Those of users move no money, and have random stories of their own in `users/random.rs`.
     let of_users = [

@@ -22,6 +22,7 @@ pub fn story() -> Vec<Body> {
         versions(),
         anew(),
         crate::users::story(),
+        crate::incentives::story(),
     ]
     .concat()
 }
@@ -34,7 +35,7 @@ fn hash(byte: u8) -> Vec<u8> {
     vec![byte; 32]
 }
 
-fn settings() -> Settings {
+pub fn settings() -> Settings {
     Settings {
         pps_offered: true,
         fpps_offered: true,
@@ -45,7 +46,7 @@ fn settings() -> Settings {
     }
 }
 
-fn share(miner: &str, scheme: Scheme, difficulty: u64) -> Share {
+pub fn share(miner: &str, scheme: Scheme, difficulty: u64) -> Share {
     Share {
         scheme: scheme.into(),
         expected_reward_atomic: 10_000,

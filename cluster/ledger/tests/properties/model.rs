@@ -17,7 +17,8 @@ use raftpool_ledger::view::{Accounts, LedgerView, PayoutStatus};
 use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
 use ruint::aliases::U256;
 
-use super::rules::Rules;
+use super::incentives::GivingBack;
+use super::rules::{DAY_MS, Rules};
 
 const MAX_SUPPLY: u64 = 1_840_000_000_000_000;
 
@@ -61,6 +62,7 @@ pub struct Model {
     /// When each worker's ban is over, also when that is past.
     bans: BTreeMap<(String, String), u64>,
     rules: Rules,
+    pub incentives: GivingBack,
     /// 0 before the first.
     finalized_version: u32,
 }
@@ -72,8 +74,9 @@ struct Booked {
     scheme: Scheme,
     difficulty: u64,
     score: u128,
-    /// In 2^-64 of an atomic unit.
+    /// Both in 2^-64 of an atomic unit.
     payment: u128,
+    fee: u128,
 }
 
 #[derive(Default, Debug, PartialEq)]
@@ -149,9 +152,16 @@ impl Model {
             Body::BanWorker(ban) => self.ban(ban),
             Body::LiftBan(lift) => self.lift(lift),
             Body::ChangeSettings(change) => {
-                self.settings = change.settings.clone();
+                let settings = change.settings.clone()?;
+                self.incentives.set_rules(&settings, self.time_ms)?;
+                self.settings = Some(settings);
                 Some("Done".into())
             }
+            Body::CreditMiners(_) => self.credit_day(),
+            body @ (Body::RegisterUser(_)
+            | Body::LogIn(_)
+            | Body::ManageUser(_)
+            | Body::ByUser(_)) => self.by_people(body),
             Body::CreditShares(batch) => self.credit(batch),
             Body::RecordBlock(block) => self.record(block),
             Body::SettleBlock(block) => self.settle(block),
@@ -203,6 +213,28 @@ impl Model {
                 self.rules.apply(body, is_known, settings)
             }
         }
+    }
+
+    fn credit_day(&mut self) -> Expected {
+        let run = self.incentives.run(self.time_ms / DAY_MS, &self.rules.held);
+        for (miner, amount) in run.credited {
+            self.miners.get_mut(&miner).unwrap().balance += amount;
+        }
+        let Sums { reserve, fees, .. } = &mut self.accounts;
+        for (source, amount) in run.returned {
+            match source {
+                Account::Reserve => *reserve += amount,
+                Account::FeesSolo => *fees.entry(Scheme::Solo.into()).or_default() += amount,
+                _ => *fees.entry(Scheme::Pplns.into()).or_default() += amount,
+            }
+        }
+        Some("Done".into())
+    }
+
+    fn by_people(&mut self, body: &Body) -> Expected {
+        let people = &mut self.incentives.people;
+        people.apply(body, &mut self.rules.owners, self.time_ms)?;
+        Some("Done".into())
     }
 
     fn pause(&mut self, pause: &PausePayouts) -> Expected {
@@ -288,7 +320,16 @@ impl Model {
             Body::ChangeByOwner(change) => {
                 let is_known = is_known(&change.miner);
                 let settings = self.settings.as_ref().unwrap();
-                self.rules.change(change, is_known, settings, self.time_ms)
+                let done = self
+                    .rules
+                    .change(change, is_known, settings, self.time_ms)?;
+                if !change.referral_code.is_empty() {
+                    let people = &mut self.incentives.people;
+                    let bound = people.bind(&change.miner, &change.referral_code, self.time_ms);
+                    self.incentives.see(bound.unwrap_or_else(|why| why), true);
+                    bound.ok()?;
+                }
+                Some(done)
             }
             _ => None,
         }
@@ -420,12 +461,15 @@ impl Model {
                 _ => self.till.reward,
             };
             self.till.income = income;
-            let full = U256::from(score) * U256::from(income) * U256::from(10_000 - fee);
-            let payment: U256 = full / U256::from(10_000);
-            let cost = payment + (U256::from(1) << 64);
+            let full = score * u128::from(income);
+            let payment = full * u128::from(10_000 - fee) / 10_000;
+            let (fee, cost) = match self.incentives.is_setting_aside() {
+                true => (full - payment, U256::from(full + (2 << 64))),
+                false => (0, U256::from(payment + (1 << 64))),
+            };
             if !self.till.is_exhausted && cost <= left {
                 left -= cost;
-                booked.payment = payment.to();
+                (booked.payment, booked.fee) = (payment, fee);
                 accepted.push(booked);
                 continue;
             }
@@ -463,6 +507,7 @@ impl Model {
             difficulty: share.difficulty,
             score: score.to::<u128>(),
             payment: 0,
+            fee: 0,
         })
     }
 
@@ -475,8 +520,11 @@ impl Model {
             difficulty,
             score,
             payment,
+            fee,
         } in accepted
         {
+            self.incentives.note_work(miner, self.time_ms, *difficulty);
+            self.incentives.see_fee(*scheme, fee >> 64 > 0);
             let money = self.miners.entry(miner.clone()).or_default();
             money.fraction += payment;
             let whole = (money.fraction >> 64) as u64;
@@ -495,6 +543,11 @@ impl Model {
             return;
         }
         for miner in order {
+            let own = accepted.iter().filter(|booked| booked.miner == miner);
+            let incentives = &mut self.incentives;
+            let fee = incentives.carry(&miner, own.map(|booked| booked.fee).sum());
+            self.accounts.reserve -=
+                incentives.note_fee(&miner, self.time_ms, fee, Account::Reserve, fee);
             let score = scores.get(&miner).copied().unwrap_or_default();
             self.line.push((miner, score));
         }
@@ -579,7 +632,22 @@ impl Model {
             left -= part;
         }
         let donation = (u128::from(fee) * u128::from(block.donation_bps) / 10_000) as u64;
-        *accounts.fees.entry(block.scheme.into()).or_default() += fee - donation;
+        let held = accounts.fees.entry(block.scheme.into()).or_default();
+        *held += fee - donation;
+        let source = match block.scheme {
+            Scheme::Solo => Account::FeesSolo,
+            _ => Account::FeesPplns,
+        };
+        let total: U256 = block.weights.values().copied().map(U256::from).sum();
+        for (miner, weight) in &block.weights {
+            let part = |of: u64| (U256::from(of) * U256::from(*weight) / total).to::<u64>();
+            let (own, kept) = (part(fee), part(fee - donation));
+            let set_aside = self
+                .incentives
+                .note_fee(miner, self.time_ms, own, source, kept);
+            self.incentives.see_fee(block.scheme, set_aside > 0);
+            *held -= set_aside;
+        }
         accounts.donations += donation;
         accounts.rounding += left;
         Some("Done".into())
@@ -596,10 +664,11 @@ impl Model {
             _ => None,
         };
         let is_allowed = match (from, to) {
-            (A::Deposits | A::Rounding, A::Reserve) => true,
+            (A::Deposits | A::Rounding, A::Reserve | A::Bonus) => true,
+            (A::Bonus, A::FeesPplns | A::Reserve) => self.incentives.bonus().is_none(),
             (A::Reserve, A::FeesPps | A::FeesFpps) => true,
             (A::Rounding | A::Donations, A::Mature) => true,
-            (_, A::Reserve | A::Mature | A::Donations) => fee(from).is_some(),
+            (_, A::Reserve | A::Mature | A::Donations | A::Bonus) => fee(from).is_some(),
             _ => false,
         };
         let is_named = (to == A::Mature) != funds.miner.is_empty() && funds.miner != "pool";
@@ -614,6 +683,7 @@ impl Model {
                 Some(scheme) => self.accounts.fees.entry(scheme.into()).or_default(),
                 None if from == A::Reserve => &mut self.accounts.reserve,
                 None if from == A::Rounding => &mut self.accounts.rounding,
+                None if from == A::Bonus => &mut self.incentives.pot,
                 None => &mut self.accounts.donations,
             };
             *held = held.checked_sub(amount)?;
@@ -621,6 +691,7 @@ impl Model {
         match (to, fee(to)) {
             (_, Some(scheme)) => *self.accounts.fees.entry(scheme.into()).or_default() += amount,
             (A::Reserve, _) => self.accounts.reserve += amount,
+            (A::Bonus, _) => self.incentives.pot += amount,
             (A::Donations, _) => self.accounts.donations += amount,
             _ => self.miners.get_mut(&funds.miner)?.balance += amount,
         }
@@ -977,6 +1048,18 @@ impl Model {
         assert_eq!(payable, expected);
     }
 
+    /// Balances and accounts alone, which takes no longer as a story grows.
+    pub fn compare_money(&self, view: &LedgerView<'_>) {
+        for miner in view.miners(None, 1_000).unwrap() {
+            let address = &miner.address;
+            assert_eq!(
+                miner.balance_atomic, self.miners[address].balance,
+                "{address}"
+            );
+        }
+        self.compare_accounts(view);
+    }
+
     fn compare_accounts(&self, view: &LedgerView<'_>) {
         let accounts = view.accounts().unwrap();
         let fees = |scheme: Scheme| self.accounts.fees.get(&scheme.into()).copied();
@@ -1003,6 +1086,8 @@ impl Model {
             donations_atomic: self.accounts.donations.into(),
             fee_budget_atomic: self.accounts.fee_budget.into(),
             network_fees_pool_atomic: self.accounts.network_fees_pool.into(),
+            incentives_atomic: self.incentives.set_aside().into(),
+            bonus_atomic: self.incentives.pot.into(),
         };
         assert_eq!(accounts, model);
         let is_exhausted = view

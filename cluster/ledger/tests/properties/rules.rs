@@ -12,12 +12,12 @@ use raftpool_ledger::view::LedgerView;
 
 use super::owners::Owners;
 
-const DAY_MS: u64 = 86_400_000;
+pub const DAY_MS: u64 = 86_400_000;
 
 /// What the books hold beside money.
 #[derive(Default)]
 pub struct Rules {
-    held: BTreeSet<String>,
+    pub held: BTreeSet<String>,
     /// Threshold and scheme by address.
     preferences: BTreeMap<String, (u64, Scheme)>,
     /// Debits by day, without what was released on it.

@@ -4,6 +4,7 @@
 //! Shares have a network difficulty of 100 unless they say otherwise (`net=`), so that a share
 //! of 50 is half a block.
 
+mod incentives;
 mod rules;
 mod show;
 
@@ -17,6 +18,7 @@ use raftpool_ledger::command::{
     RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock, RequireToken,
     ReservePayout, RevokeToken, Scheme, SettleBlock, Share, SignPayout, WorkerReport,
 };
+use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::sample_settings;
 use raftpool_ledger::view::account_name;
@@ -124,6 +126,7 @@ impl World {
         let words = Words::new(words);
         match verb {
             "time" => self.now_ms += number(words.name(0)?.trim_start_matches('+'))?,
+            "day" => self.now_ms = start_ms(number(words.name(0)?)?),
             "term" => self.entry.term = number(words.name(0)?)?,
             "show" => self.show(&words)?,
             _ => {
@@ -227,6 +230,7 @@ impl World {
                 worker: words.text("worker", "w").into(),
                 reason: words.text("reason", "mended").into(),
             }),
+            "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, words)?,
             _ => self.payout_command(verb, words)?,
         })
     }
@@ -418,6 +422,7 @@ fn settings(words: &Words<'_>) -> Result<Body> {
     settings.fpps_fee_bps = words.number("fpps_fee", 300)? as u32;
     settings.reserve_floor_atomic = words.number("floor", 0)?;
     settings.donation_bps = words.number("donation", 0)? as u32;
+    settings.incentives = incentives::rules(words)?;
     rules::set(&mut settings, words)?;
     let reason = words.text("reason", "").into();
     Ok(Body::ChangeSettings(ChangeSettings {

@@ -8,7 +8,7 @@ use raftpool_ledger::view::{
 };
 use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
 
-use super::{Result, Words, World, hash, number};
+use super::{Result, Words, World, hash, incentives, number};
 
 /// An outcome as one or more lines.
 pub(super) fn outcome(outcome: &Outcome) -> String {
@@ -76,6 +76,8 @@ impl World {
             "tokens" => tokens(&view, words.name(1)?),
             "rules" => rules(&view),
             "terms" => terms(&view, words.name(1)?),
+            "credits" => incentives::credits(&view),
+            "bonuses" => incentives::bonuses(&view),
             "holds" => holds(&view),
             "day" => {
                 let now_ms = view.time_ms().unwrap();
@@ -136,6 +138,8 @@ fn accounts(view: &LedgerView<'_>) -> String {
         ("donations", accounts.donations_atomic),
         ("expected", accounts.expected_atomic),
         ("undistributed", accounts.undistributed_atomic),
+        ("incentives", accounts.incentives_atomic),
+        ("pot", accounts.bonus_atomic),
         ("fee budget", accounts.fee_budget_atomic),
         (
             "network fees of the pool",
@@ -171,6 +175,9 @@ fn journal(view: &LedgerView<'_>) -> String {
                     blocks(line.score)
                 )
                 .unwrap();
+            }
+            if line.fee_atomic > 0 {
+                write!(text, ", fee {}", line.fee_atomic).unwrap();
             }
             text.push('\n');
         }

@@ -1,0 +1,215 @@
+//! A pool with round numbers, and what miners and operators do in it.
+
+pub use raftpool_ledger::incentives::{Credit, CreditPhase};
+
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::view::{Accounts, EntryKind};
+
+pub use crate::books::*;
+
+/// 4 January 2027.
+pub const MONDAY: u64 = 20_822;
+pub const SUNDAY: u64 = MONDAY + 6;
+pub const STEP: Body = Body::CreditMiners(CreditMiners {});
+
+/// 20 % back from 1 H/s and 40 % from 2; of the rest 10 % each to the referrer and a weekly pot.
+pub fn rules() -> Incentives {
+    Incentives {
+        tiers: vec![tier(2, 0, 4_000), tier(1, 0, 2_000)],
+        referral_bps: 1_000,
+        bonus: Some(BonusRules {
+            fee_part_bps: 1_000,
+            ..BonusRules::default()
+        }),
+        ..Incentives::default()
+    }
+}
+
+pub fn tier(hashrate_min: u64, days_min: u32, rebate_bps: u32) -> FeeTier {
+    FeeTier {
+        hashrate_min,
+        days_min,
+        rebate_bps,
+    }
+}
+
+pub fn only_tiers(tiers: &[FeeTier]) -> Incentives {
+    Incentives {
+        tiers: tiers.to_vec(),
+        ..Incentives::default()
+    }
+}
+
+/// The operator alone fills its pot.
+pub fn only_bonus(period: BonusPeriod, mark_bps: u32, days_min: u32) -> Incentives {
+    let bonus = BonusRules {
+        period: period.into(),
+        mark_bps,
+        days_min,
+        ..BonusRules::default()
+    };
+    Incentives {
+        bonus: Some(bonus),
+        ..Incentives::default()
+    }
+}
+
+pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
+    Settings {
+        pps_offered: true,
+        fpps_offered: true,
+        pplns_window_milli: 20_000,
+        incentives: rules.into().map(Box::new),
+        ..sample_settings()
+    }
+}
+
+pub fn set(rules: impl Into<Option<Incentives>>) -> Body {
+    change_settings(settings(rules))
+}
+
+pub fn fill_pot(amount_atomic: u64) -> Body {
+    move_funds(Account::Deposits, Account::Bonus, amount_atomic)
+}
+
+/// A user's name, first session and code.
+pub fn name(user: u64) -> String {
+    format!("user{user:04}")
+}
+
+pub fn set_referrer(session: &str, code: &str, payee: &str) -> Body {
+    let (code, payee) = (code.into(), payee.into());
+    as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
+}
+
+impl Books {
+    pub fn on(day: u64, rules: Incentives) -> Self {
+        let mut books = Self {
+            state: MemoryState::default(),
+            now_ms: day * DAY_MS,
+            author: "test".into(),
+            index: 0,
+        };
+        books.done(set(None));
+        books.done(finalize_version(1));
+        books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
+        books.done(set(rules));
+        books
+    }
+
+    pub fn credit_all(&mut self, shares: Vec<Share>) {
+        let (credited, refused) = (shares.len() as u32, Vec::new());
+        let outcome = self.run(credit_shares(self.index, shares));
+        assert_eq!(outcome, Outcome::SharesCredited { credited, refused });
+    }
+
+    /// A day's work under PPS: each hash per second earns 49,000 and costs a fee of 1,000.
+    pub fn mine(&mut self, miner: &str, hashrate: u64) {
+        self.credit_all(vec![Share {
+            scheme: Scheme::Pps.into(),
+            expected_reward_atomic: 50_000 << 20,
+            ..sample_share(miner, hashrate * 86_400, 86_400 << 20)
+        }]);
+    }
+
+    /// Opens a session of a user, who registers first if need be.
+    pub fn session(&mut self, user: u64) -> String {
+        let session = self.index.to_string();
+        self.done(register_user(user, &name(user), &name(user)));
+        self.done(log_in(user, CredentialKind::Session, &session));
+        session
+    }
+
+    pub fn own_all(&mut self, user: u64, miners: &[&str]) {
+        let session = self.session(user);
+        miners.iter().for_each(|miner| self.own(&session, miner));
+    }
+
+    pub fn refer(&mut self, user: u64, payee: &str) {
+        let session = self.session(user);
+        self.done(follow_address(&session, payee));
+        self.done(set_referrer(&session, &name(user), payee));
+    }
+
+    /// The command by which an owner who has just signed gives a user's code.
+    pub fn binding(&mut self, miner: &str, user: u64) -> Body {
+        Body::ChangeByOwner(ChangeByOwner {
+            miner: miner.into(),
+            session_hash: self.sign(miner).owner_session_hash,
+            referral_code: name(user),
+            ..ChangeByOwner::default()
+        })
+    }
+
+    #[track_caller]
+    pub fn bind(&mut self, miner: &str, user: u64) {
+        let binding = self.binding(miner, user);
+        self.done(binding);
+    }
+
+    pub fn is_due(&self) -> bool {
+        self.view().is_credit_due(self.now_ms).unwrap()
+    }
+
+    /// Takes the steps that are due, and says how many these were.
+    pub fn finish_run(&mut self) -> usize {
+        for steps in 0..1_000 {
+            if !self.is_due() {
+                return steps;
+            }
+            self.done(STEP);
+        }
+        panic!("the run does not end")
+    }
+
+    pub fn run_on(&mut self, day: u64) {
+        self.now_ms = day * DAY_MS;
+        self.finish_run();
+    }
+
+    pub fn end_day(&mut self) {
+        self.run_on(self.now_ms / DAY_MS + 1);
+    }
+
+    /// All rebates, commissions and bonuses in a miner's statement.
+    pub fn got(&self, miner: &str) -> [i64; 3] {
+        let lines = self.view().statement(miner, None, usize::MAX).unwrap();
+        [
+            EntryKind::RebatesPaid,
+            EntryKind::CommissionsPaid,
+            EntryKind::BonusPaid,
+        ]
+        .map(|kind| {
+            let lines = lines.iter().filter(|(entry, _)| entry.kind == kind);
+            lines
+                .filter_map(|(_, line)| line.amounts.get(&Account::Mature))
+                .sum()
+        })
+    }
+
+    /// Newest first.
+    pub fn credits(&self, miner: &str) -> Vec<Credit> {
+        self.view().credits(miner, None, 1_000).unwrap()
+    }
+
+    pub fn accounts(&self) -> Accounts {
+        self.view().accounts().unwrap()
+    }
+
+    /// Moves away all that an operator can take of fees and reserve.
+    pub fn drain(&mut self) {
+        let held = self.accounts();
+        for (from, to, amount) in [
+            (Account::Reserve, Account::FeesPps, held.reserve_atomic),
+            (
+                Account::FeesPplns,
+                Account::Donations,
+                held.fees_pplns_atomic,
+            ),
+        ] {
+            if amount > 0 {
+                self.done(move_funds(from, to, amount as u64));
+            }
+        }
+    }
+}

@@ -1,0 +1,346 @@
+//! Rebates, commissions and bonuses in the naive model, as docs/incentives.md tells them.
+//!
+//! It keeps every day's work and every single fee, counts the calendar off day by day, and makes a
+//! whole run at once. `tests/incentives` has what happens between the steps of one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raftpool_ledger::command::{Account, BonusPeriod, BonusRules, Incentives, Scheme, Settings};
+use raftpool_ledger::incentives::Credit;
+use raftpool_ledger::view::LedgerView;
+
+use super::people::People;
+use super::rules::DAY_MS;
+
+/// What the model knows of incentives.
+#[derive(Default)]
+pub struct GivingBack {
+    rules: Option<Incentives>,
+    pub people: People,
+    pub pot: u64,
+    /// How often each case came up.
+    pub seen: BTreeMap<String, u64>,
+    /// By address and day.
+    work: BTreeMap<String, BTreeMap<u64, u128>>,
+    /// What PPS and FPPS cost beyond whole units, in 2^-64.
+    fractions: BTreeMap<String, u128>,
+    /// Those that no run has looked at.
+    fees: Vec<Fee>,
+    /// Of the newest run.
+    credits: BTreeMap<String, Credit>,
+    /// The first day that had no run.
+    next_day: u64,
+    announced_on: u64,
+}
+
+struct Fee {
+    miner: String,
+    day: u64,
+    amount: u64,
+    set_aside: u64,
+    source: Account,
+}
+
+/// Where the money of a run goes, but for the pot's.
+#[derive(Default)]
+pub struct Run {
+    pub credited: Vec<(String, u64)>,
+    pub returned: Vec<(Account, u64)>,
+}
+
+impl GivingBack {
+    /// `None` is a refusal.
+    pub fn set_rules(&mut self, settings: &Settings, now_ms: u64) -> Option<()> {
+        let rules = settings.incentives.as_deref().cloned();
+        let new = rules.clone().unwrap_or_default();
+        let is_hopeless =
+            |bonus: BonusRules| bonus.period() == BonusPeriod::Week && bonus.days_min > 7;
+        if most_bps(&new) + settings.donation_bps > 10_000 || new.bonus.is_some_and(is_hopeless) {
+            self.see("rules refused", true);
+            return None;
+        }
+        if self.bonus().map(|bonus| bonus.period) != new.bonus.map(|bonus| bonus.period) {
+            self.announced_on = now_ms / DAY_MS;
+        }
+        self.people.are_referrals_offered = new.referral_bps > 0;
+        self.rules = rules;
+        Some(())
+    }
+
+    pub fn see(&mut self, case: &str, is_met: bool) {
+        *self.seen.entry(case.into()).or_default() += u64::from(is_met);
+    }
+
+    pub fn see_fee(&mut self, scheme: Scheme, is_met: bool) {
+        self.see(&format!("fee: {}", scheme.as_str_name()), is_met);
+    }
+
+    pub fn is_setting_aside(&self) -> bool {
+        self.rules.as_ref().is_some_and(|rules| most_bps(rules) > 0)
+    }
+
+    pub fn bonus(&self) -> Option<BonusRules> {
+        self.rules.as_ref()?.bonus
+    }
+
+    pub fn set_aside(&self) -> u64 {
+        self.fees.iter().map(|fee| fee.set_aside).sum()
+    }
+
+    pub fn note_work(&mut self, miner: &str, now_ms: u64, work: u64) {
+        self.people
+            .first_share_ms
+            .entry(miner.into())
+            .or_insert(now_ms);
+        let days = self.work.entry(miner.into()).or_default();
+        *days.entry(now_ms / DAY_MS).or_default() += u128::from(work);
+    }
+
+    /// The whole units of a fee in 2^-64, with what was carried on.
+    pub fn carry(&mut self, miner: &str, fee: u128) -> u64 {
+        let sum = self.fractions.entry(miner.into()).or_default();
+        let whole = (*sum + fee) >> 64;
+        *sum = (*sum + fee) % (1 << 64);
+        whole as u64
+    }
+
+    /// Notes a fee of which `source` has kept so much, and says what is set aside of that.
+    pub fn note_fee(
+        &mut self,
+        miner: &str,
+        now_ms: u64,
+        amount: u64,
+        source: Account,
+        kept: u64,
+    ) -> u64 {
+        let bps = self.rules.as_ref().map_or(0, most_bps);
+        let most = (u128::from(amount) * u128::from(bps)).div_ceil(10_000) as u64;
+        let set_aside = most.min(kept);
+        self.see("fee: too little is kept", kept < most);
+        if most > 0 {
+            self.fees.push(Fee {
+                miner: miner.into(),
+                day: now_ms / DAY_MS,
+                amount,
+                set_aside,
+                source,
+            });
+        }
+        set_aside
+    }
+
+    /// What the books show of the newest run.
+    pub fn compare(&self, view: &LedgerView<'_>) {
+        for miner in self.work.keys() {
+            let newest = view.credits(miner, None, 1).unwrap().pop();
+            let shown = newest.filter(|credit| credit.day + 1 == self.next_day);
+            assert_eq!(shown.as_ref(), self.credits.get(miner), "{miner}");
+            let open = self.fees.iter().filter(|fee| fee.miner == *miner);
+            let open: u64 = open.map(|fee| fee.amount).sum();
+            assert_eq!(view.open_fees_atomic(miner).unwrap(), open, "{miner}");
+        }
+        self.people.compare(view);
+    }
+
+    /// Credits the day before `today`, unless that was done.
+    pub fn run(&mut self, today: u64, held: &BTreeSet<String>) -> Run {
+        let mut run = Run::default();
+        let days = self.next_day..today;
+        if days.is_empty() || self.rules.is_none() && self.set_aside() == 0 {
+            return run;
+        }
+        self.next_day = today;
+        self.credits.clear();
+        for miner in self.work.keys().cloned().collect::<Vec<_>>() {
+            self.credit(&miner, today - 1, &mut run);
+        }
+        if let Some(bonus) = self.bonus() {
+            let begins = |day: u64| begins_period(bonus.period(), day);
+            let last = days.rev().find(|day| begins(day + 1));
+            if let Some(last) = last.filter(|last| *last >= self.announced_on) {
+                let first = (0..=last).rev().find(|day| begins(*day)).unwrap();
+                self.share_pot(bonus, last, last + 1 - first, held, &mut run);
+            }
+        }
+        run
+    }
+
+    fn credit(&mut self, miner: &str, day: u64, run: &mut Run) {
+        let is_due = |fee: &mut Fee| fee.miner == miner && fee.day <= day;
+        let fees: Vec<Fee> = self.fees.extract_if(.., is_due).collect();
+        if fees.is_empty() {
+            return;
+        }
+        let rules = self.rules.clone().unwrap_or_default();
+        let mut credit = self.standing(&rules, miner, day);
+        credit.fee_atomic = fees.iter().map(|fee| fee.amount).sum();
+        credit.set_aside_atomic = fees.iter().map(|fee| fee.set_aside).sum();
+        let mut left = credit.set_aside_atomic;
+
+        let rebate = self.take(
+            "rebate",
+            part(credit.fee_atomic, credit.rebate_bps),
+            &mut left,
+        );
+        credit.rebate_atomic = rebate;
+        run.credited.push((miner.into(), rebate));
+        let rest = credit.fee_atomic - rebate;
+        match self.people.payee_for(miner, day) {
+            Ok(payee) => {
+                let commission = self.take("commission", part(rest, rules.referral_bps), &mut left);
+                credit.to_referrer_atomic = commission;
+                self.people.note_commission(miner, commission);
+                if commission > 0 {
+                    let of_payee = self.credits.entry(payee.clone()).or_default();
+                    of_payee.day = day;
+                    of_payee.commission_atomic += commission;
+                }
+                run.credited.push((payee, commission));
+            }
+            Err(why) => self.see(why, part(rest, rules.referral_bps) > 0),
+        }
+        let pot_bps = rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
+        credit.to_pot_atomic = self.take("into the pot", part(rest, pot_bps), &mut left);
+        self.pot += credit.to_pot_atomic;
+
+        self.see("rebate: of a missed day", rebate > 0 && fees[0].day < day);
+        self.see("returned: switched off", self.rules.is_none());
+        let mut sources = BTreeMap::<Account, u128>::new();
+        for fee in fees.iter().filter(|fee| fee.set_aside > 0) {
+            *sources.entry(fee.source).or_default() += u128::from(fee.set_aside);
+        }
+        while let Some((source, own)) = sources.pop_first() {
+            let back = (u128::from(left) * own / (own + sources.values().sum::<u128>())) as u64;
+            left -= back;
+            run.returned.push((source, back));
+        }
+        self.credits.insert(miner.into(), credit);
+    }
+
+    /// A miner's credit of a day, with the tier and what it is found by.
+    fn standing(&mut self, rules: &Incentives, miner: &str, day: u64) -> Credit {
+        let together = self.people.counted_with(miner);
+        let month: u128 = self.days(&together, day, 30).iter().sum();
+        let hashrate = (month / (30 * 86_400)) as u64;
+        let loyal_days = steady_days(&self.days(&together, day, 90), month, 30);
+        let tiers = rules.tiers.iter().copied();
+        let reached =
+            tiers.filter(|tier| hashrate >= tier.hashrate_min && loyal_days >= tier.days_min);
+        let best = reached
+            .max_by_key(|tier| tier.rebate_bps)
+            .unwrap_or_default();
+        let by_hand = rules.address_rebates_bps.get(miner).copied().unwrap_or(0);
+        let is_by_tier = best.rebate_bps > by_hand;
+        self.see("rebate: by hand", by_hand > best.rebate_bps);
+        self.see("rebate: by hashrate", is_by_tier && best.hashrate_min > 0);
+        self.see("rebate: by loyalty", is_by_tier && best.days_min > 0);
+        self.see("rebate: counted together", is_by_tier && together.len() > 1);
+        Credit {
+            day,
+            addresses: together.len() as u32,
+            hashrate,
+            loyal_days,
+            rebate_bps: best.rebate_bps.max(by_hand),
+            ..self.credits.remove(miner).unwrap_or_default()
+        }
+    }
+
+    /// What the rules say, as far as what was set aside reaches.
+    fn take(&mut self, case: &str, wanted: u64, left: &mut u64) -> u64 {
+        let taken = wanted.min(*left);
+        *left -= taken;
+        self.see(case, taken > 0);
+        self.see(&format!("{case}: capped"), taken < wanted);
+        taken
+    }
+
+    fn share_pot(
+        &mut self,
+        rules: BonusRules,
+        last: u64,
+        length: u64,
+        held: &BTreeSet<String>,
+        run: &mut Run,
+    ) {
+        let counts = |miner: &String| miner != "pool" && !held.contains(miner);
+        let all: Vec<String> = self.work.keys().cloned().collect();
+        let mut sharing = Vec::new();
+        for miner in &all {
+            let work = |miners: &[String]| self.days(miners, last, length).iter().sum::<u128>();
+            let mut together = self.people.counted_with(miner);
+            together.retain(counts);
+            let days = steady_days(&self.days(&together, last, length), work(&together), length);
+            let has_mark = work(&together) * 10_000 >= work(&all) * u128::from(rules.mark_bps);
+            let own = work(std::slice::from_ref(miner));
+            if own == 0 || !counts(miner) {
+                self.see("no bonus: held", own > 0 && held.contains(miner));
+            } else if has_mark && days >= rules.days_min {
+                sharing.push((miner.clone(), own));
+            } else {
+                self.see("no bonus: below the mark", days >= rules.days_min);
+                self.see("no bonus: too few days", has_mark);
+            }
+        }
+        let pot = self.pot;
+        if pot < rules.pot_min_atomic {
+            return self.see("no bonus: small pot", pot > 0 && !sharing.is_empty());
+        }
+        let total: u128 = sharing.iter().map(|(_, own)| own).sum();
+        for (miner, own) in sharing {
+            let bonus = (u128::from(pot) * own / total) as u64;
+            self.pot -= bonus;
+            self.see(
+                &format!("bonus: {}", rules.period().as_str_name()),
+                bonus > 0,
+            );
+            run.credited.push((miner, bonus));
+        }
+    }
+
+    /// The work of these addresses on each of so many days up to and with `last`.
+    fn days(&self, miners: &[String], last: u64, count: u64) -> Vec<u128> {
+        let known: Vec<_> = miners
+            .iter()
+            .filter_map(|miner| self.work.get(miner))
+            .collect();
+        let on = |day| known.iter().filter_map(|days| days.get(&day)).sum();
+        (0..=last).rev().take(count as usize).map(on).collect()
+    }
+}
+
+/// The most that rules give of a fee, in ten-thousandths rounded up.
+fn most_bps(rules: &Incentives) -> u32 {
+    let tiers = rules.tiers.iter().map(|tier| &tier.rebate_bps);
+    let rebates = tiers.chain(rules.address_rebates_bps.values()).chain(&[0]);
+    let of_rest = rules.referral_bps + rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
+    let given = rebates.map(|rebate| rebate * 10_000 + (10_000 - rebate) * of_rest);
+    given.max().unwrap().div_ceil(10_000)
+}
+
+fn part(amount: u64, bps: u32) -> u64 {
+    (u128::from(amount) * u128::from(bps) / 10_000) as u64
+}
+
+/// Those with work, and with at least half of the average of `sum` over `length` days.
+fn steady_days(days: &[u128], sum: u128, length: u64) -> u32 {
+    let is_steady = |work: &&u128| **work > 0 && **work * 2 * u128::from(length) >= sum;
+    days.iter().filter(is_steady).count() as u32
+}
+
+fn begins_period(period: BonusPeriod, day: u64) -> bool {
+    if period == BonusPeriod::Week {
+        // 5 January 1970 was a Monday.
+        return day % 7 == 4;
+    }
+    let mut first = 0;
+    for year in 1970..2100 {
+        let february = if year % 4 == 0 { 29 } else { 28 };
+        for length in [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31] {
+            if first >= day {
+                return first == day;
+            }
+            first += length;
+        }
+    }
+    unreachable!("no story lasts until 2100")
+}

@@ -1,0 +1,141 @@
+//! The words of the stories about rebates, referrals and bonuses.
+//!
+//! Accounts are numbers; they register, log in and sign without a word.
+
+use std::fmt::Write;
+
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    AddressProof, BonusPeriod, BonusRules, ChangeByOwner, CredentialKind, CreditMiners, FeeTier,
+    Incentives, OpenOwnerSession, SetReferrer,
+};
+use raftpool_ledger::testing::{as_user, follow_address, log_in, register_user};
+use raftpool_ledger::view::LedgerView;
+
+use super::{Result, Words, World, hash, number};
+
+impl World {
+    /// `credit`: one step of the daily run. `own a account=1`. `referrer a account=1`: the account's
+    /// commissions go to `a`. `bind a account=1`: the account has brought `a`.
+    pub(super) fn incentive_command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
+        if verb == "credit" {
+            return Ok(Body::CreditMiners(CreditMiners {}));
+        }
+        let (miner, user) = (words.name(0)?.to_owned(), words.number("account", 1)?);
+        let (code, session) = (format!("account{user}"), self.entry.index.to_string());
+        let printed = self.output.len();
+        for body in [
+            register_user(user, &code, &code),
+            log_in(user, CredentialKind::Session, &session),
+            follow_address(&session, &miner),
+            Body::OpenOwnerSession(OpenOwnerSession {
+                miner: miner.clone(),
+                session_hash: hash(&session),
+                challenge: hash(&session)[..16].to_vec(),
+                expires_at_ms: self.now_ms + 1,
+            }),
+        ] {
+            self.apply(verb, body);
+        }
+        self.output.truncate(printed);
+        Ok(match verb {
+            "own" => as_user(
+                &session,
+                Change::OwnAddress(AddressProof {
+                    miner,
+                    owner_session_hash: hash(&session),
+                }),
+            ),
+            "referrer" => as_user(
+                &session,
+                Change::SetReferrer(SetReferrer { code, payee: miner }),
+            ),
+            _ => Body::ChangeByOwner(ChangeByOwner {
+                miner,
+                session_hash: hash(&session),
+                referral_code: code,
+                ..ChangeByOwner::default()
+            }),
+        })
+    }
+}
+
+/// Of a line of settings: `tiers=hashrate:days:rebate,…`, `referral=`, and `bonus=week` or `month`
+/// with `mark=`, `days=` and `pot=`, the pot's part of the fees.
+pub(super) fn rules(words: &Words<'_>) -> Result<Option<Box<Incentives>>> {
+    let tiers = words.text("tiers", "").split_terminator(',').map(tier);
+    let mut rules = Incentives {
+        tiers: tiers.collect::<Result<_>>()?,
+        referral_bps: words.number("referral", 0)? as u32,
+        ..Incentives::default()
+    };
+    if let Some(period) = words.fields.get("bonus") {
+        rules.bonus = Some(BonusRules {
+            period: match *period {
+                "week" => BonusPeriod::Week.into(),
+                "month" => BonusPeriod::Month.into(),
+                _ => return Err("want week or month".into()),
+            },
+            mark_bps: words.number("mark", 0)? as u32,
+            days_min: words.number("days", 0)? as u32,
+            fee_part_bps: words.number("pot", 0)? as u32,
+            pot_min_atomic: 0,
+        });
+    }
+    Ok((rules != Incentives::default()).then(|| Box::new(rules)))
+}
+
+fn tier(text: &str) -> Result<FeeTier> {
+    let mut parts = text.split(':');
+    let mut part = || number(parts.next().ok_or("want hashrate:days:rebate")?);
+    Ok(FeeTier {
+        hashrate_min: part()?,
+        days_min: part()? as u32,
+        rebate_bps: part()? as u32,
+    })
+}
+
+/// Of the newest run.
+pub(super) fn credits(view: &LedgerView<'_>) -> String {
+    let (mut text, day) = (String::new(), view.credit_run().unwrap().day);
+    for miner in view.miners(None, 100).unwrap() {
+        let newest = view.credits(&miner.address, None, 1).unwrap().pop();
+        if let Some(credit) = newest.filter(|credit| credit.day == day) {
+            writeln!(
+                text,
+                "{}: {} H/s, loyal days {}, fees {}, set aside {}, rebate {}, to referrer {}, \
+                 to pot {}, commission {}",
+                miner.address,
+                credit.hashrate,
+                credit.loyal_days,
+                credit.fee_atomic,
+                credit.set_aside_atomic,
+                credit.rebate_atomic,
+                credit.to_referrer_atomic,
+                credit.to_pot_atomic,
+                credit.commission_atomic,
+            )
+            .unwrap();
+        }
+    }
+    text
+}
+
+pub(super) fn bonuses(view: &LedgerView<'_>) -> String {
+    let mut text = String::new();
+    for bonus in view.bonuses(None, 100).unwrap() {
+        let (first, last) = (bonus.period.first_day, bonus.period.last_day);
+        let (pot, mark, work) = (bonus.pot_atomic, bonus.mark_work, bonus.shared_work);
+        writeln!(
+            text,
+            "days {first} to {last}: pot {pot}, mark {mark}, work of all who share {work}"
+        )
+        .unwrap();
+        for part in view.bonus_parts(last, None, 100).unwrap() {
+            let (miner, work, amount) = (part.miner, part.work, part.amount_atomic);
+            writeln!(text, "  {miner}: work {work}, bonus {amount}").unwrap();
+        }
+    }
+    text
+}
