@@ -2,13 +2,23 @@ import { fileURLToPath } from "node:url";
 import tailwindcss from "@tailwindcss/vite";
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vitest/config";
+import { operations } from "./src/features/reference/document.ts";
 
 // While developing, everything a node serves itself comes from a real one:
 // RAFTPOOL_API=http://127.0.0.1:8000 npm run dev
 const node = process.env.RAFTPOOL_API ?? "http://127.0.0.1:8000";
 
+const computedOperations = {
+  name: "computed-operations",
+  apply: "build",
+  load: (id) =>
+    id.endsWith("/reference/operations.ts")
+      ? `export default ${JSON.stringify(operations())}`
+      : null,
+};
+
 export default defineConfig({
-  plugins: [react(), tailwindcss()],
+  plugins: [react(), tailwindcss(), computedOperations],
   resolve: { alias: { "@": fileURLToPath(new URL("./src", import.meta.url)) } },
   server: {
     proxy: Object.fromEntries(

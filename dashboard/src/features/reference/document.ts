@@ -1,7 +1,7 @@
 // The OpenAPI document as the page shows it: operations by group, each with its parameters and the
 // fields of its answer.
 
-import document from "../../../openapi.json";
+import document from "../../../openapi.json" with { type: "json" };
 
 type Schema = {
   $ref?: string;

@@ -7,10 +7,10 @@ import { CopyLine } from "@/ui/copy";
 import { TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Panel } from "@/ui/panel";
-import { type Operation, operations } from "./document";
+import type { Operation } from "./document";
 import { OperationView } from "./operation";
+import OPERATIONS from "./operations";
 
-const OPERATIONS = operations();
 const PUBLIC = OPERATIONS.filter(({ isOfAccounts }) => !isOfAccounts);
 /** Those of accounts last, so that nothing moves when they appear. */
 const ALL = [...PUBLIC, ...OPERATIONS.filter(({ isOfAccounts }) => isOfAccounts)];
