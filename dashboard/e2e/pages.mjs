@@ -10,7 +10,7 @@ import { json } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** What Google's guidance calls good is a tenth; ours is to be next to nothing. */
-const SHIFT_MAX = 0.02;
+export const SHIFT_MAX = 0.02;
 
 export const PAGES = {
   home: "/",

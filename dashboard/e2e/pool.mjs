@@ -1,7 +1,7 @@
 // A real pool for the browser: `raftpool demo` with its simulated network, three nodes and miners,
 // on free ports and in a directory of its own.
 import { execFile, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -9,7 +9,8 @@ const START_DEADLINE_MS = 120_000;
 const STOP_DEADLINE_MS = 30_000;
 
 const target = process.env.CARGO_TARGET_DIR ?? join(homedir(), ".cache/raftpool/target");
-export const program = process.env.RAFTPOOL_PROGRAM ?? join(target, "debug/raftpool");
+/** The shipped program has no clock that a test can move. */
+export const program = process.env.RAFTPOOL_PROGRAM ?? join(target, "debug/raftpool-under-test");
 
 /** Asks again until `probe` gives something, or says what was waited for. */
 export async function until(what, probe, deadline_ms = 60_000) {
@@ -30,6 +31,10 @@ export async function json(url) {
 /** Starts a pool whose nodes have `env` as well; `stop` ends it and removes what it wrote. */
 export async function startPool(env) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
+  const clock = join(directory, "clock");
+  let ahead_ms = 0;
+  // For every process that the tests start.
+  process.env.RAFTPOOL_TEST_CLOCK_FILE = clock;
   const child = spawn(program, ["demo", "--directory", directory, "--plain", "--load", "25"], {
     env: { ...process.env, ...env },
     stdio: ["ignore", "pipe", "pipe"],
@@ -75,6 +80,11 @@ export async function startPool(env) {
       user: "pool",
       password: readFileSync(join(directory, "wallet-password"), "utf8").trim(),
     }),
+    advanceClock: (by_ms) => {
+      ahead_ms += by_ms;
+      writeFileSync(`${clock}.new`, String(ahead_ms));
+      renameSync(`${clock}.new`, clock);
+    },
     kill: (id) => run(["demo", "kill", String(id), "--directory", directory]),
     stop: async () => {
       child.kill("SIGINT");

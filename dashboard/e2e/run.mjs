@@ -1,5 +1,7 @@
 // The dashboard in a browser, against a real three-node pool. One pool serves all parts, in their
-// order; those that kill a node come last. `npm run browser -- accounts panel` runs only these.
+// order; those that kill a node come late, and the one that moves the pool's clock is last.
+// `npm run browser -- accounts panel` runs only these.
+
 import { rmSync } from "node:fs";
 import { after, before, describe } from "node:test";
 import { accountTests } from "./accounts.mjs";
@@ -7,6 +9,7 @@ import { startBalancer } from "./balancer.mjs";
 import { launch, shots } from "./browser.mjs";
 import { failoverTests } from "./failover.mjs";
 import { firstShareTests } from "./first-share.mjs";
+import { incentiveTests } from "./incentives.mjs";
 import { startMailbox } from "./mailbox.mjs";
 import { ownershipTests } from "./ownership.mjs";
 import { pageTests } from "./pages.mjs";
@@ -22,6 +25,7 @@ const PARTS = {
   failover: failoverTests,
   accounts: accountTests,
   panel: panelTests,
+  incentives: incentiveTests,
 };
 const wanted = process.argv.slice(2);
 const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));

@@ -2,12 +2,14 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
+import { noteInvitation } from "./api/invitation";
 import { LiveProvider } from "./app/live-provider";
 import { makeQueryClient } from "./app/query-client";
 import { makeRouter } from "./app/router";
 import { surviveTranslation } from "./app/translated";
 import "./app/styles.css";
 
+noteInvitation(location.search);
 const queryClient = makeQueryClient();
 const router = makeRouter(queryClient);
 const root = document.getElementById("root");

@@ -95,6 +95,24 @@ export function changeSettings(address: string, body: SettingsChange) {
   });
 }
 
+export const referralQuery = (address: string) =>
+  queryOptions({
+    queryKey: [...settingsKey(address), "referral"],
+    queryFn: ({ signal }) =>
+      asOwner(address, (proof) => {
+        const params = { path: { address } };
+        return dataOf(client.GET(`${OF_MINER}/referral`, { params, ...proof, signal }));
+      }),
+  });
+
+/** Binds the address to a referrer, which cannot be undone. */
+export function bindReferral(address: string, code: string) {
+  return asOwner(address, (proof) => {
+    const params = { path: { address } };
+    return dataOf(client.PUT(`${OF_MINER}/referral`, { params, ...proof, body: { code } }));
+  });
+}
+
 /** Names a worker for people; an empty label takes the name away. */
 export function setLabel(address: string, worker: string, label: string) {
   return asOwner(address, (proof) => {

@@ -72,6 +72,19 @@ export const minerSeriesQuery = (
 
 const before = (cursor: number | null) => (cursor === null ? {} : { before: cursor });
 
+/** A list that goes back in time and is asked with nothing but its cursor. */
+export function pagesBack<Page extends { next_before?: number | null }>(
+  queryKey: string[],
+  ask: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
+) {
+  return infiniteQueryOptions({
+    queryKey,
+    initialPageParam: null as number | null,
+    queryFn: ({ pageParam, signal }) => ask({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
+    getNextPageParam: (page) => page.next_before ?? null,
+  });
+}
+
 export const blocksQuery = (filter: BlockFilter = "all") =>
   infiniteQueryOptions({
     queryKey: ["blocks", filter],
@@ -100,14 +113,8 @@ export const blockQuery = (hash: string) =>
       dataOf(client.GET(`${V1}/blocks/{hash}`, { params: { path: { hash } }, signal })),
   });
 
-export const payoutsQuery = infiniteQueryOptions({
-  queryKey: ["payouts", "all"],
-  initialPageParam: null as number | null,
-  queryFn: ({ pageParam, signal }) => {
-    const query = { limit: PAGE_ROWS, ...before(pageParam) };
-    return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
-  },
-  getNextPageParam: (page) => page.next_before ?? null,
+export const payoutsQuery = pagesBack(["payouts", "all"], (query, signal) => {
+  return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
 });
 
 export const incidentsQuery = infiniteQueryOptions({
@@ -148,15 +155,9 @@ export const workersQuery = (address: string) =>
   });
 
 export const minerPayoutsQuery = (address: string) =>
-  infiniteQueryOptions({
-    queryKey: ["miner", address, "payouts"],
-    initialPageParam: null as number | null,
-    queryFn: ({ pageParam, signal }) => {
-      const query = { limit: PAGE_ROWS, ...before(pageParam) };
-      const params = { path: { address }, query };
-      return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
-    },
-    getNextPageParam: (page) => page.next_before ?? null,
+  pagesBack(["miner", address, "payouts"], (query, signal) => {
+    const params = { path: { address }, query };
+    return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
   });
 
 /** Changes when the operator changes it, so it is asked for rarely. */
@@ -181,25 +182,13 @@ export const workerQuery = (address: string, worker: string) =>
   });
 
 export const statementQuery = (address: string) =>
-  infiniteQueryOptions({
-    queryKey: ["miner", address, "statement"],
-    initialPageParam: null as number | null,
-    queryFn: ({ pageParam, signal }) => {
-      const query = { limit: PAGE_ROWS, ...before(pageParam) };
-      const params = { path: { address }, query };
-      return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
-    },
-    getNextPageParam: (page) => page.next_before ?? null,
+  pagesBack(["miner", address, "statement"], (query, signal) => {
+    const params = { path: { address }, query };
+    return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
   });
 
 export const rewardsQuery = (address: string) =>
-  infiniteQueryOptions({
-    queryKey: ["miner", address, "rewards"],
-    initialPageParam: null as number | null,
-    queryFn: ({ pageParam, signal }) => {
-      const query = { limit: PAGE_ROWS, ...before(pageParam) };
-      const params = { path: { address }, query };
-      return dataOf(client.GET(`${V1}/miners/{address}/rewards`, { params, signal }));
-    },
-    getNextPageParam: (page) => page.next_before ?? null,
+  pagesBack(["miner", address, "rewards"], (query, signal) => {
+    const params = { path: { address }, query };
+    return dataOf(client.GET(`${V1}/miners/{address}/rewards`, { params, signal }));
   });

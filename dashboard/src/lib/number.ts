@@ -56,6 +56,17 @@ export function formatCount(value: string | number | null | undefined, locale?: 
   return number === null ? "–" : new Intl.NumberFormat(locale).format(number);
 }
 
+/** Every digit of a whole number that may be beyond a float. */
+export function formatExactly(text: string, locale?: string): string {
+  return new Intl.NumberFormat(locale).format(BigInt(text));
+}
+
+/** A fee after its rebate, which is finer than hundredths of a percent. */
+export function formatFee(ratio: string | undefined, locale?: string): string {
+  const format = new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 4 });
+  return ratio === undefined ? "–" : format.format(Number(ratio));
+}
+
 /** A ratio as percent: "0.413000" is 41 %, below 10 % with one more digit. */
 export function formatPercent(
   ratio: string | number | null | undefined,

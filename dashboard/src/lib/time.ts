@@ -81,3 +81,14 @@ export function formatMoment(at_ms: number, locale?: string): string {
 export function formatClock(at_ms: number, locale?: string): string {
   return new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit" }).format(at_ms);
 }
+
+/** A day of the books, counted from 1970: the same date in every time zone. */
+export function formatDay(day: number, locale?: string): string {
+  return formatDays(day, day, locale);
+}
+
+/** From one such day to another. */
+export function formatDays(first: number, last: number, locale?: string): string {
+  const format = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeZone: "UTC" });
+  return format.formatRange(first * DAY, last * DAY);
+}

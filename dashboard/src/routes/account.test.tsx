@@ -27,6 +27,7 @@ const TOO_OLD = problem(403, "step_up_required", "too old");
 const ANSWERS = {
   [`${API}/service`]: SERVICE,
   [`GET ${API}`]: { name: "farm", addresses: [] },
+  [`GET ${API}/incentives`]: { standing: null, addresses: [], referrer: null },
   [`GET ${API}/addresses`]: { items: [{ address: OWNED, is_owned: false, miner: null }] },
 };
 

@@ -3,11 +3,11 @@
 import { createRoute, lazyRouteComponent } from "@tanstack/react-router";
 import { RANGES } from "@/lib/range";
 import { rootRoute } from "./root";
-import { checked, oneOf } from "./search";
+import { checked, oneOf, whole } from "./search";
 
 const ofGroups = ({ group, range }: Record<string, unknown>) =>
   checked({
-    group: typeof group === "number" && Number.isSafeInteger(group) ? group : undefined,
+    group: whole(group),
     range: oneOf(range, RANGES),
   });
 
@@ -45,6 +45,12 @@ const notices = createRoute({
   getParentRoute: () => own,
   path: "notices",
   component: lazyRouteComponent(() => import("@/features/account/notices/page")),
+});
+
+const fees = createRoute({
+  getParentRoute: () => own,
+  path: "fees",
+  component: lazyRouteComponent(() => import("@/features/account/fees/page")),
 });
 
 const security = createRoute({
@@ -103,7 +109,7 @@ const unsubscribe = createRoute({
 });
 
 export const accountRoutes = offered.addChildren([
-  own.addChildren([addresses, groups, notices, security, access, data]),
+  own.addChildren([addresses, groups, notices, security, access, data, fees]),
   shared.addChildren([sharedAddresses, sharedGroups]),
   register,
   forgot,

@@ -6,11 +6,11 @@ import { RANGES } from "@/lib/range";
 import { accountRoutes } from "./account";
 import { panelRoutes } from "./panel";
 import { rootRoute } from "./root";
-import { checked, oneOf } from "./search";
+import { checked, oneOf, whole } from "./search";
 
 type Search = Record<string, unknown>;
 const BLOCK_STATES = ["maturing", "settled", "orphaned"] as const;
-const MINER_TABS = ["workers", "rewards", "payouts", "statement", "settings"] as const;
+const MINER_TABS = ["workers", "rewards", "payouts", "statement", "fees", "settings"] as const;
 const ADDRESS_LENGTH_MAX = 128;
 
 const home = createRoute({
@@ -59,6 +59,13 @@ const payouts = createRoute({
   component: lazyRouteComponent(() => import("@/features/payouts/page")),
 });
 
+const bonus = createRoute({
+  getParentRoute: () => rootRoute,
+  path: "/bonus",
+  validateSearch: (search: Search) => checked({ day: whole(search.day) }),
+  component: lazyRouteComponent(() => import("@/features/bonus/page")),
+});
+
 const calculator = createRoute({
   getParentRoute: () => rootRoute,
   path: "/calculator",
@@ -90,6 +97,7 @@ export const routeTree = rootRoute.addChildren([
   worker,
   blocks,
   payouts,
+  bonus,
   calculator,
   status,
   reference,

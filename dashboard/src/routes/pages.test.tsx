@@ -17,6 +17,8 @@ const PAGES = [
   `/miner/${ADDRESS}/rig1`,
   "/blocks",
   "/payouts",
+  "/bonus",
+  "/bonus?day=20002",
   "/calculator",
   "/status",
   "/api",

@@ -6,6 +6,11 @@ export function oneOf<T extends string>(value: unknown, known: readonly T[]): T 
   return known.find((item) => item === value);
 }
 
+/** The value if it is a whole number. */
+export function whole(value: unknown): number | undefined {
+  return typeof value === "number" && Number.isSafeInteger(value) ? value : undefined;
+}
+
 /**
  * What was checked, every field of it optional. Those that are undefined stay in it: they take the
  * place of what stood in the address, which would come through otherwise.

@@ -3,6 +3,7 @@
 
 import { cleanup, configure } from "@testing-library/react";
 import { afterEach } from "vitest";
+import { forgetInvitation } from "@/api/invitation";
 import { forgetNodes } from "@/api/nodes";
 import { forgetSessions } from "@/api/session";
 
@@ -15,6 +16,7 @@ afterEach(() => {
   // Files share their modules: the node that one left would be the one the next begins with.
   forgetNodes();
   forgetSessions();
+  forgetInvitation();
   sessionStorage.clear();
 });
 

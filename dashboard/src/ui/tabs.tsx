@@ -11,8 +11,9 @@ export function Tabs<T extends string>({
   label: string;
   value: T;
   onChange: (value: T) => void;
-  tabs: readonly { value: T; name: string; content: () => ReactNode }[];
+  tabs: readonly { value: T; name: string; isHidden?: boolean; content: () => ReactNode }[];
 }) {
+  const shown = tabs.filter((tab) => !tab.isHidden);
   return (
     <Radix.Root
       value={value}
@@ -21,9 +22,9 @@ export function Tabs<T extends string>({
     >
       <Radix.List
         aria-label={label}
-        className="flex overflow-x-auto border-b border-line px-3 max-sm:px-1"
+        className="flex overflow-x-auto border-b border-line px-3 max-sm:grid max-sm:grid-cols-3 max-sm:px-1"
       >
-        {tabs.map((tab) => (
+        {shown.map((tab) => (
           <Radix.Trigger
             key={tab.value}
             value={tab.value}
@@ -33,7 +34,7 @@ export function Tabs<T extends string>({
           </Radix.Trigger>
         ))}
       </Radix.List>
-      {tabs.map((tab) => (
+      {shown.map((tab) => (
         <Radix.Content key={tab.value} value={tab.value} className="outline-offset-[-2px]">
           {tab.content()}
         </Radix.Content>

@@ -3,8 +3,10 @@ import { Outlet } from "@tanstack/react-router";
 import { LogOut } from "lucide-react";
 import { use, useState } from "react";
 import { accountQuery, noteLoggedOut } from "@/api/account";
+import { accountIncentivesQuery } from "@/api/account-incentives";
 import { useAction } from "@/api/action";
 import { door } from "@/api/door";
+import { useHasIncentives } from "@/api/incentives";
 import { useSessionLost, useStepUp } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { frame as words } from "@/lib/messages/account";
@@ -49,6 +51,7 @@ export default function OwnFrame() {
 
 function LoggedIn({ name }: { name: string }) {
   const leave = use(LeaveContext);
+  const tabs = useTabs();
   const stepUp = useStepUp();
   const logOut = useAction(door.logOut, {
     onDone: () => leave("left"),
@@ -62,9 +65,18 @@ function LoggedIn({ name }: { name: string }) {
         </Button>
       </PageTitle>
       <Problem>{logOut.error}</Problem>
-      <TabLinks tabs={TABS} />
+      <TabLinks tabs={tabs} />
       <Outlet />
       <StepUpDialog door={door} request={stepUp} />
     </div>
   );
+}
+
+/** What referrals have brought stays to be seen when the pool has ended its incentives. */
+function useTabs() {
+  const isOn = useHasIncentives();
+  const { data } = useQuery({ ...accountIncentivesQuery, enabled: !isOn });
+  const hasPast = data?.referrer || data?.addresses.some(({ referral }) => referral.binding);
+  // Last, so that no other tab moves when it appears.
+  return isOn || hasPast ? [...TABS, ["/account/fees", words.tabs.fees] as const] : TABS;
 }

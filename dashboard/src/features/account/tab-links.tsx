@@ -3,12 +3,12 @@ import { frame as words } from "@/lib/messages/account";
 
 type Tab = readonly [to: NonNullable<LinkProps["to"]>, name: string];
 
-/** The parts of an account; in two rows on a phone, so that none is out of sight. */
+/** The parts of an account; in rows on a phone, so that none is out of sight. */
 export function TabLinks({ tabs, hash = "" }: { tabs: readonly Tab[]; hash?: string }) {
   return (
     <nav
       aria-label={words.tabList}
-      className="-mt-2 flex border-b border-line max-sm:grid max-sm:grid-cols-3"
+      className="-mt-2 flex flex-wrap border-b border-line max-sm:grid max-sm:grid-cols-3"
     >
       {tabs.map(([to, name]) => (
         <Link

@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
+import { useIncentives } from "@/api/incentives";
 import { useLinks } from "@/api/links";
 import { poolQuery, recentBlocksQuery } from "@/api/queries";
 import { expectedBlockTime } from "@/lib/earnings";
@@ -8,6 +9,7 @@ import { blocks, home } from "@/lib/messages";
 import { formatPercent, toNumber } from "@/lib/number";
 import { formatRoughly } from "@/lib/time";
 import { buttonClass } from "@/ui/button";
+import { BonusLink } from "@/ui/incentives/bonus-link";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { AddressSearch } from "@/ui/pool/address-search";
 import { BlocksTable } from "@/ui/pool/blocks-table";
@@ -17,10 +19,13 @@ import { PoolStats } from "./pool-stats";
 import { RoundPanel } from "./round-panel";
 
 const BLOCKS_SHOWN = 5;
+const BONUS =
+  "flex min-h-10 items-center rounded-lg bg-accent-soft px-3.5 text-sm font-medium text-accent hover:underline";
 
 export default function HomePage() {
   const pool = useQuery(poolQuery);
   const { prefix } = useLinks();
+  const bonus = useIncentives().incentives?.bonus;
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <section className="grid items-end gap-x-12 gap-y-5 pb-2 lg:grid-cols-[1.25fr_1fr]">
@@ -36,12 +41,15 @@ export default function HomePage() {
             <Link to="/rules" className={buttonClass()}>
               {home.rules}
             </Link>
+            {bonus && <BonusLink bonus={bonus} className={`${BONUS} max-md:hidden`} />}
           </div>
         </div>
         <AddressSearch prefix={prefix} />
       </section>
       <div className="grid gap-5 max-sm:gap-4 lg:grid-cols-[1.9fr_1fr]">
         <HashratePanel />
+        {/* Beside the buttons it would need a line of its own here, and move the page when it comes. */}
+        {bonus && <BonusLink bonus={bonus} className={`${BONUS} py-3 md:hidden`} />}
         <RoundPanel pool={pool} />
       </div>
       <PoolStats pool={pool.data} />

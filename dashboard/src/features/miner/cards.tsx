@@ -1,10 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import { minerIncentivesQuery, useHasIncentives } from "@/api/incentives";
 import { minerSeriesQuery } from "@/api/queries";
 import type { Miner } from "@/api/types";
 import { formatXel, toXel } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
 import { miner, units } from "@/lib/messages";
-import { formatCount, formatPercent, hashrate, relativeError } from "@/lib/number";
+import { formatCount, formatFee, formatPercent, hashrate, relativeError } from "@/lib/number";
 import { rateOnce } from "@/lib/series";
 import { SPAN } from "@/lib/time";
 import { refusedOf } from "@/lib/worker";
@@ -16,7 +18,7 @@ export function MinerCards({ address, data }: { address: string; data: Miner | u
   return (
     <div className="flex flex-col gap-3">
       <StatSheet stats={useRates(address, data)} />
-      <StatSheet stats={moneyOf(data)} />
+      <StatSheet stats={moneyOf(address, data)} />
     </div>
   );
 }
@@ -55,7 +57,7 @@ function useRates(address: string, data: Miner | undefined): StatValue[] {
   ];
 }
 
-function moneyOf(data: Miner | undefined): StatValue[] {
+function moneyOf(address: string, data: Miner | undefined): StatValue[] {
   const { cards } = miner;
   const xel = (atomic: string | undefined) => atomic && formatXel(atomic, { digits: 4 });
   const minimum = toXel(data?.payout_threshold_atomic);
@@ -96,7 +98,24 @@ function moneyOf(data: Miner | undefined): StatValue[] {
       hint: cards.perDayHint,
       value: data && formatXel(data.estimated_day_atomic, { digits: 4 }),
       unit: units.xel,
-      note: "",
+      note: <OwnFee address={address} />,
     },
   ];
+}
+
+function OwnFee({ address }: { address: string }) {
+  const enabled = useHasIncentives();
+  const { data } = useQuery({ ...minerIncentivesQuery(address), enabled });
+  if (!enabled || !data) return null;
+  return (
+    <Link
+      to="/miner/$address"
+      params={{ address }}
+      search={{ tab: "fees" }}
+      hash="tabs"
+      className="link"
+    >
+      {miner.cards.fee(formatFee(data.fee.effective_fee))}
+    </Link>
+  );
 }

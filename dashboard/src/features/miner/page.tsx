@@ -3,6 +3,7 @@ import { getRouteApi } from "@tanstack/react-router";
 import { CircleAlert } from "lucide-react";
 import { lazy, Suspense, useEffect } from "react";
 import { isMissing } from "@/api/client";
+import { useHasIncentives } from "@/api/incentives";
 import { useLinks } from "@/api/links";
 import { minerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
@@ -14,14 +15,16 @@ import { Tabs } from "@/ui/tabs";
 import { MinerCards } from "./cards";
 import { MinerChart } from "./chart";
 import { MinerHeader } from "./header";
+import { Invited } from "./invited";
 import { PayoutsTab } from "./payouts-tab";
 import { RewardsTab } from "./rewards-tab";
 import { StatementTab } from "./statement-tab";
 import { UnknownMiner } from "./unknown";
 import { WorkersTab } from "./workers-tab";
 
-// Few visitors own the address they look at.
+// Few visitors own the address they look at, and not every pool gives fees back.
 const SettingsTab = lazy(() => import("./settings/tab"));
+const FeesTab = lazy(() => import("./fees-tab"));
 
 const route = getRouteApi("/miner/$address");
 
@@ -67,9 +70,12 @@ function ValidMiner({ address }: { address: string }) {
           <CircleAlert size={17} aria-hidden className="shrink-0" /> {miner.onHold}
         </p>
       )}
+      <Invited address={address} />
       <MinerCards address={address} data={query.data} />
       <MinerChart address={address} />
-      <MinerTabs address={address} />
+      <div id="tabs" className="scroll-mt-20">
+        <MinerTabs address={address} />
+      </div>
     </div>
   );
 }
@@ -77,6 +83,8 @@ function ValidMiner({ address }: { address: string }) {
 function MinerTabs({ address }: { address: string }) {
   const { tab = "workers", ...rest } = route.useSearch();
   const navigate = route.useNavigate();
+  // Without incentives, the statement still leads to what was credited earlier.
+  const hasFees = useHasIncentives() || tab === "fees";
   return (
     <Tabs
       label={miner.tabList}
@@ -108,6 +116,16 @@ function MinerTabs({ address }: { address: string }) {
           value: "statement",
           name: miner.tabs.statement,
           content: () => <StatementTab address={address} />,
+        },
+        {
+          value: "fees",
+          name: miner.tabs.fees,
+          isHidden: !hasFees,
+          content: () => (
+            <Suspense fallback={<RowsSkeleton rows={5} />}>
+              <FeesTab address={address} />
+            </Suspense>
+          ),
         },
         {
           value: "settings",

@@ -1,11 +1,15 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
 import { statementQuery } from "@/api/queries";
 import type { StatementLine } from "@/api/types";
 import { formatXel, parseAtomic } from "@/lib/amount";
 import { miner, units } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
+import { formatDay } from "@/lib/time";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
+import { CsvLink } from "@/ui/pool/csv-link";
+import { Xel } from "@/ui/pool/xel";
 import { TableHead } from "@/ui/table-head";
 import { When } from "@/ui/when";
 
@@ -20,6 +24,7 @@ export function StatementTab({ address }: { address: string }) {
         if (items.length === 0) {
           return <Empty title={miner.statement.empty}>{miner.statement.emptyText}</Empty>;
         }
+        const hasFees = items.some((line) => line.fee_atomic);
         return (
           <>
             <table className="table">
@@ -27,6 +32,7 @@ export function StatementTab({ address }: { address: string }) {
                 columns={[
                   { name: miner.statement.entry },
                   { name: columns.block },
+                  ...(hasFees ? [{ name: columns.fee, isNumber: true }] : []),
                   { name: columns.amount, isNumber: true },
                   { name: columns.found, isNumber: true },
                 ]}
@@ -37,7 +43,12 @@ export function StatementTab({ address }: { address: string }) {
                     <td data-label={miner.statement.entry} data-headline>
                       {miner.statement.what[line.kind] ?? line.kind}
                     </td>
-                    <td data-label={columns.block}>{subjectOf(line)}</td>
+                    <td data-label={columns.block}>{subjectOf(line, address)}</td>
+                    {hasFees && (
+                      <td data-label={columns.fee} data-align="right">
+                        {line.fee_atomic && <Xel atomic={line.fee_atomic} />}
+                      </td>
+                    )}
                     <td data-label={columns.amount} data-align="right">
                       <Change line={line} />
                     </td>
@@ -49,6 +60,9 @@ export function StatementTab({ address }: { address: string }) {
               </tbody>
             </table>
             <LoadMore query={query} />
+            <CsvLink path={`/api/v1/miners/${address}/statement.csv`}>
+              {miner.csv.statement}
+            </CsvLink>
           </>
         );
       }}
@@ -56,10 +70,21 @@ export function StatementTab({ address }: { address: string }) {
   );
 }
 
-function subjectOf(line: StatementLine): string {
+function subjectOf(line: StatementLine, address: string) {
   if (line.block_number) return miner.statement.blockNumber(formatCount(line.block_number));
   if (line.payout_id) return miner.statement.payoutNumber(formatCount(line.payout_id));
-  return "–";
+  if (!line.day) return "–";
+  return (
+    <Link
+      to="/miner/$address"
+      params={{ address }}
+      search={{ tab: "fees" }}
+      resetScroll={false}
+      className="link"
+    >
+      {formatDay(line.day)}
+    </Link>
+  );
 }
 
 /** The change of the miner's balance, else of whatever account of the miner changed most. */
@@ -72,7 +97,7 @@ function Change({ line }: { line: StatementLine }) {
   return (
     <span className={change < 0n ? "text-muted" : undefined}>
       {change > 0n && "+"}
-      {formatXel(change, { digits: 6 })} <span className="text-muted">{units.xel}</span>
+      {formatXel(change, { digits: 8 })} <span className="text-muted">{units.xel}</span>
     </span>
   );
 }

@@ -1,4 +1,5 @@
 import type { UseQueryResult } from "@tanstack/react-query";
+import { useHasIncentives } from "@/api/incentives";
 import type { Pool } from "@/api/types";
 import { formatXel, parseAtomic } from "@/lib/amount";
 import { payouts, units } from "@/lib/messages";
@@ -19,9 +20,14 @@ export function BooksPanel({ pool }: { pool: UseQueryResult<Pool> }) {
 }
 
 function Books({ accounts }: { accounts: Accounts }) {
+  const hasIncentives = useHasIncentives();
   const { books } = payouts;
   const amount = (...names: (keyof Accounts)[]) =>
     names.reduce((sum, name) => sum + (parseAtomic(accounts[name] as string) ?? 0n), 0n);
+  const givenBack: [string, bigint][] = [
+    [books.incentives, amount("incentives_atomic")],
+    [books.bonus, amount("bonus_atomic")],
+  ];
   const rows: [string, bigint][] = [
     [books.paid, amount("paid_atomic")],
     [books.balances, amount("balances_atomic")],
@@ -29,6 +35,7 @@ function Books({ accounts }: { accounts: Accounts }) {
     [books.undistributed, amount("undistributed_atomic")],
     [books.networkFees, amount("network_fees_atomic", "network_fees_pool_atomic")],
     [books.fees, amount("pool_fees_atomic")],
+    ...givenBack.filter(([, part]) => hasIncentives || part !== 0n),
     [books.reserve, amount("reserve_atomic")],
     [books.other, amount("rounding_atomic", "donations_atomic", "fee_budget_atomic")],
     [books.immature, amount("immature_atomic")],

@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
+import { type Incentives, useIncentives } from "@/api/incentives";
 import { poolQuery } from "@/api/queries";
 import { useHasAccounts } from "@/api/service";
 import type { Pool } from "@/api/types";
@@ -9,17 +10,19 @@ import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { formatDuration } from "@/lib/time";
 import { PageTitle } from "@/ui/page-title";
 import { InForce } from "./in-force";
+import { incentiveSection } from "./incentives";
 
 type Question = { id: string; question: string; answer: ReactNode };
 
 export default function RulesPage() {
   const { data: pool, error } = useQuery(poolQuery);
+  const { incentives, isLoading } = useIncentives();
   return (
     <div className="flex flex-col gap-6">
       <PageTitle title={rules.title} intro={rules.intro} />
       {/* Without a node to ask, the rules stand without their numbers. */}
-      {pool || error ? (
-        <Rules pool={pool} />
+      {(pool || error) && !isLoading ? (
+        <Rules pool={pool} incentives={incentives} />
       ) : (
         <span className="skeleton h-[40rem] w-full rounded-[10px]" />
       )}
@@ -27,8 +30,16 @@ export default function RulesPage() {
   );
 }
 
-function Rules({ pool }: { pool: Pool | undefined }) {
-  const sections = sectionsOf(pool, useHasAccounts());
+function Rules({
+  pool,
+  incentives,
+}: {
+  pool: Pool | undefined;
+  incentives: Incentives | undefined;
+}) {
+  const sections = sectionsOf(pool, incentives, useHasAccounts()).filter(
+    ({ questions }) => questions.length > 0,
+  );
   return (
     <>
       <InForce pool={pool} />
@@ -48,7 +59,7 @@ function Rules({ pool }: { pool: Pool | undefined }) {
             ))}
           </ul>
         </nav>
-        <div className="flex max-w-[46rem] flex-col gap-9">
+        <div className="flex min-w-0 max-w-[46rem] flex-col gap-9">
           {sections.map(({ id, title, questions }) => (
             <section key={id} aria-labelledby={id}>
               <h2
@@ -75,6 +86,7 @@ function Rules({ pool }: { pool: Pool | undefined }) {
 
 function sectionsOf(
   pool: Pool | undefined,
+  incentives: Incentives | undefined,
   hasAccounts: boolean,
 ): { id: string; title: string; questions: Question[] }[] {
   const { questions, sections } = rules;
@@ -85,6 +97,7 @@ function sectionsOf(
   });
   return [
     { id: "pay", title: sections.pay, questions: payQuestions(pool, ask) },
+    incentiveSection(incentives, hasAccounts),
     {
       id: "safety",
       title: sections.safety,

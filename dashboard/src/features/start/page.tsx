@@ -1,6 +1,10 @@
 import { getRouteApi } from "@tanstack/react-router";
+import { useIncentives } from "@/api/incentives";
+import { forgetInvitation, useInvitation } from "@/api/invitation";
 import { start } from "@/lib/messages";
+import { referral } from "@/lib/messages/incentives";
 import { useRecentAddresses } from "@/lib/recent";
+import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
 import { PageTitle } from "@/ui/page-title";
 import { Panel } from "@/ui/panel";
@@ -16,14 +20,21 @@ export default function StartPage() {
   const search = route.useSearch();
   const [recent] = useRecentAddresses();
   const setup = useSetup(search.address ?? recent ?? "");
+  const code = useInvitation();
+  const terms = useIncentives().incentives?.referral;
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={start.title} intro={start.intro}>
         {/* Whoever reads this on a phone has it there already. */}
         <div className="max-sm:hidden">
-          <PageQr url={urlOf(setup.login.address)} label={start.qr} />
+          <PageQr url={urlOf(setup.login.address, code)} label={start.qr} />
         </div>
       </PageTitle>
+      {code && terms && (
+        <InvitationNote code={code} onDecline={forgetInvitation}>
+          {referral.afterShare(terms.bind_within_days)}
+        </InvitationNote>
+      )}
       <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1fr_1.35fr]">
         <Panel title={start.form}>
           <SetupForm setup={setup} />
@@ -44,8 +55,9 @@ export default function StartPage() {
 }
 
 /** This page with what was typed, so that the phone waits for the same first share. */
-function urlOf(address: string | null): string {
+function urlOf(address: string | null, code: string | null): string {
   const url = new URL("/start", location.origin);
   if (address !== null) url.searchParams.set("address", address);
+  if (code !== null) url.searchParams.set("ref", code);
   return url.href;
 }

@@ -10,6 +10,7 @@ export const frame = {
     security: "Security",
     access: "Tokens and links",
     data: "Your data",
+    fees: "Fees, referrals",
   },
   logOut: "Log out",
   closed: {

@@ -5,10 +5,11 @@ export const miner = {
     rewards: "Rewards",
     payouts: "Payouts",
     statement: "Statement",
+    fees: "Fees",
     settings: "Settings",
   },
   tabList: "About this miner",
-  csv: { rewards: "Rewards as CSV", payouts: "Payouts as CSV" },
+  csv: { rewards: "Rewards as CSV", payouts: "Payouts as CSV", statement: "Statement as CSV" },
   onHold: "An operator has stopped payouts to this address for now; it goes on to earn.",
   cards: {
     hashrate: "Hashrate, 10 min",
@@ -34,6 +35,7 @@ export const miner = {
     perDay: "Expected a day",
     perDayHint:
       "What your work of the last hour brings in a day on average. Chance moves it both ways; the calculator shows how far.",
+    fee: (percent: string) => `your fee is ${percent}`,
     lastShare: "Newest share",
     shares: "Shares",
     refused: (percent: string) => `${percent} refused`,
@@ -82,7 +84,7 @@ export const miner = {
     empty: "Nothing was booked yet",
     emptyText:
       "Here stands every change of this miner’s accounts, with the block or payout behind it.",
-    columns: { block: "For", found: "When", amount: "Amount" },
+    columns: { block: "For", found: "When", fee: "Pool fee", amount: "Amount" },
     what: {
       block_settled: "Block credited",
       block_distributed: "Block shared out",
@@ -96,6 +98,9 @@ export const miner = {
       payout_abandoned: "Payout given up",
       payout_reconciled: "Payout found on the chain",
       funds_moved: "Booked by hand",
+      rebates_paid: "Rebate",
+      commissions_paid: "Referral commission",
+      bonus_paid: "Bonus",
     } as Record<string, string>,
     entry: "Entry",
     blockNumber: (number: string) => `Block № ${number}`,

@@ -30,6 +30,8 @@ export const payouts = {
     networkFees: "Network fees",
     fees: "Pool fees",
     reserve: "Reserve of PPS and FPPS",
+    incentives: "Set aside for the daily credits",
+    bonus: "Pot of the bonus",
     other: "Rounding, donations and fee budget",
     immature: "Expected from maturing blocks",
     owed: "Owed to miners",

@@ -10,6 +10,7 @@ import { Form } from "@/ui/form";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { StatSheet, type StatValue } from "@/ui/stat";
 import { useAddressField } from "../fields";
+import { Invited } from "./invited";
 import { AddressTable } from "./table";
 
 type Miner = NonNullable<FollowedAddress["miner"]>;
@@ -20,6 +21,7 @@ export default function AddressesPage() {
   const isReadOnly = useIsReadOnly();
   return (
     <>
+      {!isReadOnly && <Invited />}
       {!query.isLoadingError && <StatSheet stats={totalsOf(query.data?.items)} />}
       <Panel title={words.title} note={!isReadOnly && words.note} flush>
         <Loaded query={query} skeleton={<RowsSkeleton rows={2} />}>

@@ -49,7 +49,8 @@ test("a signed text opens the settings, with the session in the header and nowhe
   expect(proof).toMatchObject({ method: "POST", body: { text: TEXT, signature: SIGNATURE } });
   const read = asked.find(({ path }) => path.endsWith("/settings"));
   expect(read?.authorization).toBe(`Bearer ${SECRET}`);
-  const elsewhere = asked.filter((one) => !one.path.startsWith(`${OF_OWNED}/settings`));
+  const ofOwner = [`${OF_OWNED}/settings`, `${OF_OWNED}/referral`];
+  const elsewhere = asked.filter((one) => !ofOwner.includes(one.path));
   expect(elsewhere.filter(({ authorization }) => authorization !== null)).toEqual([]);
   expect(JSON.stringify(asked.map(({ path, body }) => [path, body]))).not.toContain(SECRET);
   expect(JSON.stringify(localStorage)).not.toContain(SECRET);

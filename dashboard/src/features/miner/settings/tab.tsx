@@ -7,6 +7,7 @@ import { Loaded } from "@/ui/panel";
 import { HiddenSection } from "./hidden";
 import { LabelsSection } from "./labels";
 import { Proof } from "./proof";
+import { ReferralSection } from "./referral";
 import { RequiredSection } from "./required";
 import { SchemeSection } from "./scheme";
 import { SessionBar } from "./session-bar";
@@ -80,6 +81,7 @@ function Settings({
     <Loaded query={query} skeleton={<SettingsSkeleton />}>
       {(settings) => (
         <>
+          <ReferralSection address={address} />
           <ThresholdSection address={address} settings={settings} />
           <SchemeSection address={address} settings={settings} />
           <HiddenSection address={address} settings={settings} />

@@ -1,0 +1,194 @@
+// A Sunday's last hour with tiers, a referral and a bonus, and what the pages say after midnight. The
+// newcomer mines to the pool's own address, the only one whose wallet the simulated network has.
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { before, test } from "node:test";
+import { measures, settled } from "./browser.mjs";
+import { look } from "./look.mjs";
+import { SHIFT_MAX } from "./pages.mjs";
+import { button, field, link, register, sendPassword, visit } from "./person.mjs";
+import { json, startMiner, until } from "./pool.mjs";
+import { offerWallet, signWith } from "./wallet.mjs";
+
+const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** With PPS each share costs a fee, so no block has to mature. */
+const SETTINGS = `
+schemes = ["pplns", "pps"]
+default_scheme = "pps"
+[settings.incentives]
+referral_bps = 1000
+tiers = [
+  { days_min = 1, rebate_bps = 2500 },
+  { days_min = 30, rebate_bps = 3000 },
+  { hashrate_min = 1_000_000, rebate_bps = 4000 },
+]
+bonus = { period = "week", mark_bps = 100, days_min = 1, fee_part_bps = 1000 }
+`;
+
+export function incentiveTests(world) {
+  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
+  before(() => announce(world));
+  story("the home page announces the bonus, and the rules show each tier's fee", read, {
+    view: "phone",
+  });
+  story("a referrer's link leads a newcomer to bind the code", refer);
+  test("midnight passes", () => passMidnight(world));
+  story("a miner's rebate and bonus can be computed from what the pages show", recompute);
+  story("referrer and newcomer see the same commission, and not each other", compare);
+}
+
+const api = (world, path) => json(`${world.pool.api(1)}/api/v1${path}`);
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+const cell = (within, label) => within.locator(`td[data-label="${label}"]`).first().textContent();
+
+/** Atomic units of the amount that a text begins with. */
+function atomic(text) {
+  const [, whole, fraction] = /^(\d+)\.(\d+)/.exec(text);
+  return BigInt(whole + fraction.padEnd(8, "0"));
+}
+
+async function announce({ pool }) {
+  // Of next week, so that the clock moves forward on any day; day 0 was a Thursday.
+  const today = Math.floor(Date.now() / DAY_MS);
+  const sunday = today - ((today + 3) % 7) + 13;
+  pool.advanceClock(sunday * DAY_MS + 23 * HOUR_MS - Date.now());
+  const file = `${pool.config(1)}.incentives`;
+  writeFileSync(file, readFileSync(pool.config(1), "utf8") + SETTINGS);
+  const operate = (verb, ...rest) => pool.run(["pool", verb, file, "--reason=test", ...rest]);
+  await operate("move", "--from=deposits", "--to=reserve", "--amount=500 XEL");
+  await operate("apply", "--yes");
+  await operate("move", "--from=deposits", "--to=bonus", "--amount=5 XEL");
+}
+
+async function read(page, world) {
+  await page.goto(world.balancer.url);
+  await page
+    .getByRole("link", { name: /^Weekly bonus: 5\.\d\d XEL, shared in \d+\smin$/ })
+    .waitFor();
+  await settled(page);
+  const { shift, moved } = await measures(page);
+  assert.ok(shift <= SHIFT_MAX, moved.join("\n"));
+  await look(page, "incentives_home");
+  await page.goto(`${world.balancer.url}/rules`);
+  await region(page, "What you get back").waitFor();
+  const fees = await page.locator('td[data-label="PPS fee"]').allTextContents();
+  assert.deepEqual(fees, ["1.5%", "1.4%", "1.2%"]);
+  await look(page, "incentives_rules");
+}
+
+function hasPaidFee(world, address) {
+  const fees = async () => (await api(world, `/miners/${address}/incentives`))?.open_fees_atomic;
+  return until(`a fee of ${address}`, async () => Number(await fees()) > 1_000, 120_000);
+}
+
+async function refer(page, world) {
+  const { address } = world.pool.wallet();
+  const stopMiner = startMiner(world.pool.stratum(2), address, "newcomer");
+  await Promise.all([address, ALICE].map((one) => hasPaidFee(world, one))).finally(stopMiner);
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await register(page, world, "referring", ALICE);
+  await link(page, "Fees, referrals").click();
+  await button(page, "Make my code").click();
+  await page.getByTitle("Your link").click();
+  await page.getByText("Copied").first().waitFor();
+  const url = await page.evaluate(() => navigator.clipboard.readText());
+  await visit(world, (guest) => arrive(guest, world, url));
+}
+
+async function arrive(page, world, url) {
+  const wallet = world.pool.wallet();
+  const code = new URL(url).searchParams.get("ref");
+  await offerWallet(page, signWith(wallet));
+  await page.goto(url);
+  await page.getByText(`You came with the referral code ${code}`).waitFor();
+
+  await register(page, world, "referred", wallet.address);
+  await page.getByRole("button", { name: "Prove ownership" }).click();
+  await sign(page);
+  await link(page, "Bind it to your address").click();
+  assert.equal(await field(page, "Referral code or link").inputValue(), code);
+  await field(page, "Referral code or link").fill("nobodyscode");
+  await button(page, "Bind the code").click();
+  await page.getByRole("alert").getByText(/code/).waitFor();
+
+  await page.context().clearCookies();
+  await page.goto(`${world.balancer.url}/miner/${wallet.address}`);
+  await link(page, "Prove this address and bind the code").click();
+  await sign(page);
+  assert.equal(await field(page, "Referral code or link").inputValue(), code);
+  await look(page, "incentives_bind");
+  await field(page, "Referral code or link").fill(` ${url} `);
+  await button(page, "Bind the code").click();
+  await page.getByText(/^Bound until/).waitFor();
+  assert.equal(await page.getByText("You came with").count(), 0);
+}
+
+async function sign(page) {
+  await button(page, "Get a text to sign").click();
+  await button(page, "Sign in the wallet").click();
+}
+
+async function passMidnight(world) {
+  world.pool.advanceClock(2 * HOUR_MS);
+  await until("the bonus", async () =>
+    Number((await api(world, "/bonuses"))?.items[0]?.paid_atomic),
+  );
+}
+
+async function recompute(page, world) {
+  await page.goto(`${world.balancer.url}/miner/${ALICE}`);
+  await link(page, "your fee is 1.5%").click();
+  await page.getByText(/of 30 days: 2\d days to go/).waitFor();
+  const product = await cell(page, "Fees × part");
+  assert.match(product, / × 25%$/);
+  const rebate = atomic(await cell(page, "Rebate"));
+  assert.ok(rebate > 0n);
+  assert.equal(rebate, atomic(product) / 4n);
+  const [pot, work, all] = (await cell(page, "Pot × work / all")).replaceAll(",", "").split(/ . /);
+  const part = atomic(await cell(page, "Amount"));
+  assert.ok(part > 0n);
+  assert.equal(part, (atomic(pot) * BigInt(work)) / BigInt(all));
+
+  await page.getByRole("tab", { name: "Statement" }).click();
+  const line = (name) => page.getByRole("row", { name }).first();
+  assert.equal(atomic((await cell(line(/^Rebate/), "Amount")).slice(1)), rebate);
+  assert.equal(atomic((await cell(line(/^Bonus/), "Amount")).slice(1)), part);
+  await look(page, "incentives_statement");
+  await page.getByRole("tab", { name: "Fees" }).click();
+  await region(page, "Bonuses").waitFor();
+  await look(page, "incentives_miner");
+
+  await region(page, "Bonuses").getByRole("link").first().click();
+  const own = region(page, "Computation")
+    .getByRole("row")
+    .filter({ has: page.getByTitle(ALICE) });
+  assert.equal(atomic(await cell(own, "Amount")), part);
+  await look(page, "incentives_proof");
+  await link(page, "The pot and past bonuses").click();
+  assert.equal(atomic(await cell(page, "Pot")), atomic(pot));
+  await look(page, "incentives_bonus");
+}
+
+async function compare(page, world) {
+  const open = async (name) => {
+    await page.context().clearCookies();
+    await page.goto(`${world.balancer.url}/account/fees`);
+    await sendPassword(page, name);
+    await region(page, "Refer other miners").waitFor();
+    await look(page, `incentives_${name}`);
+    return page.content();
+  };
+  assert.ok(!(await open("referring")).includes(world.pool.wallet().address));
+  await page.getByText("Addresses that came1").waitFor();
+  const commission = atomic(await cell(page, "Commission"));
+  assert.ok(commission > 0n);
+
+  assert.ok(!(await open("referred")).includes(ALICE));
+  const paid = atomic(await cell(page, "Fees × part"));
+  const rebate = atomic(await cell(region(page, "Credits by day"), "Rebate"));
+  assert.equal(commission, (paid - rebate) / 10n);
+  const bound = await page.getByText(/Bound until/).textContent();
+  assert.equal(atomic(bound.split("your referrer ")[1]), commission);
+}

@@ -1,0 +1,32 @@
+// What only an account is told of fees and referrals: its joint standing, and its commissions.
+
+import { queryOptions } from "@tanstack/react-query";
+import { dataOf } from "./client";
+import { privateClient as client } from "./private";
+import { pagesBack } from "./queries";
+import type { AnswerOf } from "./types";
+
+const ACCOUNT = "/api/v1/account";
+
+export type AccountIncentives = AnswerOf<typeof accountIncentivesQuery>;
+export type Owned = AccountIncentives["addresses"][number];
+
+export const accountIncentivesQuery = queryOptions({
+  queryKey: ["account", "incentives"],
+  queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/incentives`, { signal })),
+});
+
+export const commissionsQuery = pagesBack(["account", "commissions"], (query, signal) =>
+  dataOf(client.GET(`${ACCOUNT}/commissions`, { params: { query }, signal })),
+);
+
+export const fullCreditsQuery = (address: string) =>
+  pagesBack(["account", "credits", address], (query, signal) => {
+    const params = { path: { address }, query };
+    return dataOf(client.GET(`${ACCOUNT}/addresses/{address}/credits`, { params, signal }));
+  });
+
+/** The first choice makes the account's code. */
+export function choosePayee(payee: string) {
+  return dataOf(client.PUT(`${ACCOUNT}/referrer`, { body: { payee } }));
+}

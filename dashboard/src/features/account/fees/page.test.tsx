@@ -1,0 +1,78 @@
+import { fireEvent, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { noteInvitation } from "@/api/invitation";
+import { referral } from "@/lib/messages/incentives";
+import { BOUND, CODE, OFF, ON, pageOf, UNBOUND } from "@/testing/incentives";
+import { OWNED } from "@/testing/owner";
+import { type Answers, type Asked, renderPage, serve } from "@/testing/render";
+import FeesPage from "./page";
+
+afterEach(() => vi.unstubAllGlobals());
+
+const API = "/api/v1/account";
+const OTHER = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const REFERRER = { code: CODE, payee: OWNED, referred: 3, earned_atomic: "87" };
+
+function show(own: () => object, answers: Answers) {
+  const asked = serve({
+    ...ON,
+    [API]: {
+      addresses: [
+        { address: OTHER, is_owned: false },
+        { address: OWNED, is_owned: true },
+      ],
+    },
+    [`${API}/incentives`]: () => ({ standing: null, addresses: [], referrer: null, ...own() }),
+    [`${API}/addresses`]: pageOf(),
+    [`${API}/commissions`]: pageOf({ day: 20_002, payee: OWNED, amount_atomic: "87" }),
+    ...answers,
+  });
+  renderPage(<FeesPage />);
+  return () => asked.filter(({ method }) => method === "PUT");
+}
+
+test("commissions go to an owned address unless another is chosen, which is pointed out", async () => {
+  let referrer: object | null = null;
+  const sent = show(() => ({ referrer }), {
+    [`PUT ${API}/referrer`]: ({ body }: Asked) => {
+      referrer = { ...REFERRER, ...(body as object) };
+      return {};
+    },
+  });
+  fireEvent.click(await screen.findByText(referral.make));
+  await screen.findByText("Saved.");
+  screen.getByText(`${location.origin}/start?ref=${CODE}`);
+  expect(screen.queryByText(referral.notOwned)).toBeNull();
+  fireEvent.change(screen.getByLabelText(referral.payee), { target: { value: OTHER } });
+  screen.getByText(referral.notOwned);
+  fireEvent.click(screen.getByText(referral.change));
+  await screen.findByText("Saved.");
+  expect(sent().map(({ body }) => body)).toEqual([{ payee: OWNED }, { payee: OTHER }]);
+});
+
+test("one remembered code binds one address after the other", async () => {
+  noteInvitation(`?ref=${CODE}`);
+  const pathOf = (address: string) => `/api/v1/miners/${address}/referral`;
+  const owned = (address: string): object => ({
+    address,
+    referral: sent().some(({ path }) => path === pathOf(address)) ? BOUND : UNBOUND,
+  });
+  const sent = show(() => ({ addresses: [OWNED, OTHER].map(owned) }), {
+    "PUT /api/v1/miners": BOUND,
+  });
+  fireEvent.change(await screen.findByLabelText(referral.which), { target: { value: OTHER } });
+  for (const count of [1, 2]) {
+    fireEvent.click(await screen.findByText(referral.bind, { selector: "[aria-busy=false]" }));
+    await waitFor(() => expect(screen.getAllByText(/Bound until/)).toHaveLength(count));
+  }
+  expect(sent()).toMatchObject(
+    [OTHER, OWNED].map((address) => ({ path: pathOf(address), body: { code: CODE } })),
+  );
+});
+
+test("without incentives, commissions stay and the link is not offered", async () => {
+  show(() => ({ referrer: REFERRER }), OFF);
+  await screen.findByText("Oct 6, 2024");
+  screen.getByText(referral.off);
+  expect(document.body.textContent).not.toContain(CODE);
+});

@@ -1,0 +1,51 @@
+import { useState } from "react";
+import type { Owned } from "@/api/account-incentives";
+import { useAction } from "@/api/action";
+import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { bindReferral } from "@/api/ownership";
+import { referral as words } from "@/lib/messages/incentives";
+import { Note } from "@/ui/form";
+import { BindForm, describeBinding } from "@/ui/incentives/binding";
+import { Panel } from "@/ui/panel";
+import { AddressLink } from "@/ui/pool/address";
+import { AddressChoice } from "./address-choice";
+
+/** The addresses that are bound to somebody's code, and one form for those that still can be. */
+export function ReferredPanel({ addresses }: { addresses: Owned[] }) {
+  const invitation = useInvitation();
+  const [chosen, setChosen] = useState("");
+  const open = addresses.filter(({ referral }) => referral.can_bind_until_ms !== null);
+  const next = open.find(({ address }) => address === chosen) ?? open[0];
+  const action = useAction((code: string) => bindReferral(next?.address ?? "", code), {
+    onDone: forgetInvitation,
+  });
+  if (!next && !addresses.some(({ referral }) => referral.binding)) return null;
+  return (
+    <Panel title={words.title} note={words.text}>
+      <div className="flex flex-col gap-3">
+        {addresses.map(
+          ({ address, referral: { binding } }) =>
+            binding && (
+              <Note key={address}>
+                <AddressLink address={address} />: {describeBinding(binding)}
+              </Note>
+            ),
+        )}
+        {next?.referral.can_bind_until_ms && (
+          <BindForm
+            invitation={invitation}
+            until_ms={next.referral.can_bind_until_ms}
+            action={action}
+          >
+            <AddressChoice
+              label={words.which}
+              addresses={open.map(({ address }) => address)}
+              value={next.address}
+              onChange={setChosen}
+            />
+          </BindForm>
+        )}
+      </div>
+    </Panel>
+  );
+}

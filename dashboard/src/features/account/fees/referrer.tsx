@@ -1,0 +1,117 @@
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { accountQuery } from "@/api/account";
+import { type AccountIncentives, choosePayee, commissionsQuery } from "@/api/account-incentives";
+import { useAction } from "@/api/action";
+import { useIncentives } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { settings, units } from "@/lib/messages";
+import { credits, referral as words } from "@/lib/messages/incentives";
+import { formatBasisPoints, formatCount } from "@/lib/number";
+import { formatDay } from "@/lib/time";
+import { State } from "@/ui/badge";
+import { CopyLine } from "@/ui/copy";
+import { Form, Note } from "@/ui/form";
+import { Empty, Panel } from "@/ui/panel";
+import { AddressLink } from "@/ui/pool/address";
+import { Xel } from "@/ui/pool/xel";
+import { PagedRows } from "@/ui/rows";
+import { Section } from "@/ui/section";
+import { Stat } from "@/ui/stat";
+import { AddressChoice } from "./address-choice";
+
+type Referrer = NonNullable<AccountIncentives["referrer"]>;
+
+/** The account's own code, where its commissions go, and what they were. */
+export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
+  const { incentives, isLoading } = useIncentives();
+  const terms = incentives?.referral;
+  if (isLoading || (!terms && !referrer)) return null;
+  const note = terms
+    ? words.terms(formatBasisPoints(terms.commission_bps), terms.lasts_days)
+    : words.off;
+  return (
+    <Panel title={words.bring} note={note} flush>
+      <div className="grid gap-x-12 gap-y-5 p-5 max-sm:p-4 md:grid-cols-2">
+        {terms && referrer && <Code code={referrer.code} />}
+        <div className="flex min-w-0 flex-col gap-4">
+          {referrer && (
+            <dl className="grid grid-cols-2 gap-4">
+              <Stat label={words.came} value={formatCount(referrer.referred)} />
+              <Stat
+                label={words.earned}
+                value={formatXel(referrer.earned_atomic)}
+                unit={units.xel}
+              />
+            </dl>
+          )}
+          {terms && <PayeeForm payee={referrer?.payee} />}
+        </div>
+      </div>
+      {referrer && <Commissions />}
+    </Panel>
+  );
+}
+
+function Code({ code }: { code: string }) {
+  return (
+    <div className="min-w-0">
+      <p className="mb-1 text-sm font-medium">{words.link}</p>
+      <CopyLine text={`${location.origin}/start?ref=${code}`} label={words.link} wrap />
+      <p className="mt-4 mb-1 text-sm font-medium">{words.code}</p>
+      <CopyLine text={code} label={words.code} wrap />
+    </div>
+  );
+}
+
+function PayeeForm({ payee }: { payee: string | undefined }) {
+  const followed = useQuery(accountQuery).data?.addresses ?? [];
+  // An address that is only followed may be a stranger's, so one's own are offered first.
+  const owned = followed.filter(({ is_owned }) => is_owned).map(({ address }) => address);
+  const all = [...(payee ? [payee] : []), ...owned, ...followed.map(({ address }) => address)];
+  const [chosen, setChosen] = useState<string | null>(null);
+  const action = useAction(choosePayee);
+  const value = chosen ?? all[0];
+  if (value === undefined) return <Note>{words.followFirst}</Note>;
+  const isSaved = action.isDone && value === payee;
+  return (
+    <Form
+      action={action}
+      kind={payee ? "plain" : "primary"}
+      submit={payee ? words.change : words.make}
+      onSubmit={() => action.run(value)}
+      beside={
+        <span role="status">{isSaved && <State tone="good">{settings.change.saved}</State>}</span>
+      }
+    >
+      <AddressChoice
+        label={words.payee}
+        addresses={[...new Set(all)]}
+        value={value}
+        onChange={setChosen}
+      />
+      {!owned.includes(value) && <p className="-mt-2 text-sm text-muted">{words.notOwned}</p>}
+    </Form>
+  );
+}
+
+function Commissions() {
+  const query = useInfiniteQuery(commissionsQuery);
+  return (
+    <Section title={words.commissions} wide>
+      <PagedRows
+        query={query}
+        columns={[
+          { name: credits.day, cell: ({ day }) => formatDay(day) },
+          { name: words.paidTo, cell: ({ payee }) => <AddressLink address={payee} /> },
+          {
+            name: credits.commission,
+            isNumber: true,
+            cell: (one) => <Xel atomic={one.amount_atomic} />,
+          },
+        ]}
+        empty={<Empty title={words.noCommission} />}
+      />
+    </Section>
+  );
+}

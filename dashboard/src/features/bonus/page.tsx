@@ -1,0 +1,95 @@
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { getRouteApi } from "@tanstack/react-router";
+import {
+  type AnnouncedBonus,
+  bonusesQuery,
+  incentivesQuery,
+  type PastBonus,
+} from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { describeBonus } from "@/lib/bonus";
+import { units } from "@/lib/messages";
+import { bonus as words } from "@/lib/messages/incentives";
+import { formatBasisPoints, formatCount, formatScaled } from "@/lib/number";
+import { formatDays, formatDuration } from "@/lib/time";
+import { PeriodLink } from "@/ui/incentives/bonus-link";
+import { PageTitle } from "@/ui/page-title";
+import { Empty, Loaded, Panel } from "@/ui/panel";
+import { Xel } from "@/ui/pool/xel";
+import { type ColumnOf, PagedRows } from "@/ui/rows";
+import { Stat } from "@/ui/stat";
+import { useNow } from "@/ui/when";
+import { Proof } from "./proof";
+
+const route = getRouteApi("/bonus");
+
+const COLUMNS: ColumnOf<PastBonus>[] = [
+  { name: words.period, cell: (bonus) => <PeriodLink bonus={bonus} /> },
+  { name: words.addresses, isNumber: true, cell: (bonus) => formatCount(bonus.addresses) },
+  { name: words.pot, isNumber: true, cell: (bonus) => <Xel atomic={bonus.pot_atomic} /> },
+  { name: words.paid, isNumber: true, cell: (bonus) => <Xel atomic={bonus.paid_atomic} /> },
+];
+
+/** The coming bonus and the past ones, or the computation of one of them. */
+export default function BonusPage() {
+  const { day } = route.useSearch();
+  return (
+    <div className="flex flex-col gap-5 max-sm:gap-4">
+      {day === undefined ? <Overview /> : <Proof day={day} />}
+    </div>
+  );
+}
+
+function Overview() {
+  const coming = useQuery(incentivesQuery);
+  const past = useInfiniteQuery(bonusesQuery);
+  return (
+    <>
+      <PageTitle title={words.title} intro={words.intro} />
+      <Loaded query={coming} skeleton={<span className="skeleton h-52 w-full" />}>
+        {({ bonus }) =>
+          bonus ? (
+            <Coming {...bonus} />
+          ) : (
+            <Panel flush>
+              <Empty title={words.none} />
+            </Panel>
+          )
+        }
+      </Loaded>
+      {/* Below a text of unknown length nothing is drawn before it, or it would move. */}
+      {!coming.isPending && (
+        <Panel title={words.past} flush>
+          <PagedRows query={past} columns={COLUMNS} empty={<Empty title={words.noPast} />} />
+        </Panel>
+      )}
+    </>
+  );
+}
+
+function Coming({ rules, first_day, last_day, ends_at_ms, pot_atomic, mark_work }: AnnouncedBonus) {
+  const left_ms = ends_at_ms - useNow();
+  return (
+    <Panel title={words.names[rules.period]} note={formatDays(first_day, last_day)}>
+      <dl className="grid gap-4 sm:grid-cols-3">
+        <Stat
+          size="lg"
+          label={words.pot}
+          value={formatXel(pot_atomic, { digits: 4 })}
+          unit={units.xel}
+        />
+        <Stat size="lg" label={words.left} value={formatDuration(left_ms)} />
+        {rules.mark_bps > 0 && (
+          <Stat
+            size="lg"
+            label={words.markSoFar}
+            value={formatScaled(mark_work)}
+            unit={words.hashes}
+            note={words.markOf(formatBasisPoints(rules.mark_bps))}
+          />
+        )}
+      </dl>
+      <p className="mt-4 max-w-[46rem] text-muted">{describeBonus(rules)}</p>
+    </Panel>
+  );
+}

@@ -1,0 +1,98 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import { bonusProofQuery, type PastBonus } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { describeBonus } from "@/lib/bonus";
+import { tiers, bonus as words } from "@/lib/messages/incentives";
+import { formatBasisPoints, formatCount, formatExactly } from "@/lib/number";
+import { formatDays } from "@/lib/time";
+import { buttonClass } from "@/ui/button";
+import { PART_COLUMNS } from "@/ui/incentives/bonus-part";
+import { LoadMore } from "@/ui/load-more";
+import { PageTitle } from "@/ui/page-title";
+import { Empty, Loaded, Panel } from "@/ui/panel";
+import { AddressLink } from "@/ui/pool/address";
+import { Xel } from "@/ui/pool/xel";
+import { Rows } from "@/ui/rows";
+
+/** The bonus whose period ended on a day, so that anybody can compute it again. */
+export function Proof({ day }: { day: number }) {
+  const query = useInfiniteQuery(bonusProofQuery(day));
+  return (
+    <>
+      <PageTitle title={words.title}>
+        <Link to="/bonus" activeOptions={{ exact: true }} className={buttonClass()}>
+          {words.all}
+        </Link>
+      </PageTitle>
+      <Loaded query={query} skeleton={<span className="skeleton h-96 w-full" />}>
+        {({ pages }) => {
+          const bonus = pages[0]?.bonus;
+          if (!bonus) return null;
+          const parts = pages.flatMap(({ items }) => items).map((part) => ({ ...part, bonus }));
+          return (
+            <>
+              <Totals {...bonus} />
+              <Panel title={words.proof} note={words.formula} flush>
+                {isTooSmall(bonus) || (parts.length === 0 && !query.hasNextPage) ? (
+                  <Empty title={whyNoParts(bonus)} />
+                ) : (
+                  <>
+                    <Rows<(typeof parts)[number]>
+                      items={parts}
+                      columns={[
+                        {
+                          name: tiers.address,
+                          cell: ({ miner }) => <AddressLink address={miner} />,
+                        },
+                        ...PART_COLUMNS,
+                      ]}
+                    />
+                    <LoadMore query={query} />
+                  </>
+                )}
+              </Panel>
+            </>
+          );
+        }}
+      </Loaded>
+    </>
+  );
+}
+
+function Totals(bonus: PastBonus) {
+  const { rules, pot_atomic, paid_atomic } = bonus;
+  const hashes = (work: string) => `${formatExactly(work)} ${words.hashes}`;
+  const rows = {
+    [words.poolWork]: hashes(bonus.pool_work),
+    [words.markWork(formatBasisPoints(rules.mark_bps))]: hashes(bonus.mark_work),
+    [words.sharedWork]: hashes(bonus.shared_work),
+    [words.addresses]: formatCount(bonus.addresses),
+    [words.pot]: <Xel atomic={pot_atomic} />,
+    [words.paid]: <Xel atomic={paid_atomic} />,
+    [words.rest]: <Xel atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
+  };
+  return (
+    <Panel title={formatDays(bonus.first_day, bonus.last_day)} note={describeBonus(rules)}>
+      <dl className="gap-x-12 text-[0.92rem] md:columns-2">
+        {Object.entries(rows).map(([name, value]) => (
+          <div
+            key={name}
+            className="flex break-inside-avoid justify-between gap-4 border-b border-line py-1.5"
+          >
+            <dt className="text-muted">{name}</dt>
+            <dd className="text-right">{value}</dd>
+          </div>
+        ))}
+      </dl>
+    </Panel>
+  );
+}
+
+const isTooSmall = ({ pot_atomic, rules }: PastBonus) =>
+  BigInt(pot_atomic) < BigInt(rules.pot_min_atomic);
+
+function whyNoParts(bonus: PastBonus): string {
+  if (isTooSmall(bonus)) return words.tooSmall(formatXel(bonus.rules.pot_min_atomic));
+  return bonus.addresses === 0 ? words.nobody : words.noneListed;
+}

@@ -1,0 +1,93 @@
+import { screen } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { bonus, credits, tiers } from "@/lib/messages/incentives";
+import { CREDIT, FEE, OFF, ON, pageOf } from "@/testing/incentives";
+import { OF_OWNED, OWNED } from "@/testing/owner";
+import { type Answers, renderPage, serve } from "@/testing/render";
+import FeesTab from "./fees-tab";
+import { StatementTab } from "./statement-tab";
+
+afterEach(() => vi.unstubAllGlobals());
+
+const tier = (hashrate_min: number, days_min: number, rebate_bps: number) => ({
+  hashrate_min,
+  days_min,
+  rebate_bps,
+  hashrate_lacking: Math.max(0, hashrate_min - 1_500),
+  days_lacking: Math.max(0, days_min - 12),
+});
+const standing = {
+  hashrate: 1_500,
+  loyal_days: 12,
+  tier_rebate_bps: 1_250,
+  next_tiers: [tier(0, 60, 1_500), tier(4_000, 0, 2_000), tier(9_000, 0, 3_000)],
+  bonus: { work: "900", mark_work: "800", days: 4, days_min: 5, is_reached: false },
+};
+
+function show(own = {}, answers: Answers = {}) {
+  const asked = serve({
+    ...ON,
+    [`${OF_OWNED}/incentives`]: { rebate_bps: 1_250, fee: FEE, standing, ...own },
+    [`${OF_OWNED}/credits`]: pageOf(CREDIT),
+    [`${OF_OWNED}/bonuses`]: pageOf(),
+    ...answers,
+  });
+  renderPage(<FeesTab address={OWNED} />);
+  return asked;
+}
+
+const goals = async () =>
+  (await screen.findAllByText(/^To a rebate/)).map((one) => one.textContent);
+
+test("a miner sees the real fee, and what lacks to the bonus and on each way up", async () => {
+  show();
+  expect(await goals()).toEqual([tiers.next("15%"), tiers.next("20%")]);
+  screen.getByText("0.875%");
+  screen.getByText("1.50 kH/s of 4.00 kH/s: 2.50 kH/s to go");
+  screen.getByText("12 days of 60 days: 48 days to go");
+  screen.getByText(bonus.isNotReached);
+  screen.getByText("900 (800 needed)");
+  screen.getByText("4 days of 5 days: 1 day to go");
+});
+
+test("a tier that gives no more than the operator has set is no goal", async () => {
+  show({ rebate_bps: 2_000 });
+  expect(await goals()).toEqual([tiers.next("30%")]);
+  screen.getByText(tiers.byOperator);
+});
+
+test("an address that is counted with others says so in place of a standing", async () => {
+  const credit = { ...CREDIT, is_counted_with_others: true, hashrate: null, loyal_days: null };
+  show(
+    { standing: null, is_counted_with_others: true },
+    { [`${OF_OWNED}/credits`]: pageOf(credit) },
+  );
+  await screen.findByText(tiers.withOthers);
+  await screen.findByText(credits.withOthers);
+});
+
+test("only a rebate that is less than its product says what limited it", async () => {
+  const of = (atomic: string) => ({ ...CREDIT, set_aside_atomic: atomic, rebate_atomic: atomic });
+  show({}, { [`${OF_OWNED}/credits`]: pageOf(of("125"), of("124")) });
+  expect((await screen.findByText(/^limited/)).textContent).toBe(credits.capped("0.00000124"));
+});
+
+test("without incentives, earlier credits stay and nothing else is asked for", async () => {
+  const asked = show({}, OFF);
+  await screen.findByText("0.00001001 × 12.5%");
+  expect(asked.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
+});
+
+test("the statement has each line's fee, and leads from a credit to its computation", async () => {
+  const line = { index: 1, time_ms: 0, own_amounts: { balances: "12345" } };
+  serve({
+    [OF_OWNED]: pageOf(
+      { ...line, kind: "commissions_paid", day: 20_002 },
+      { ...line, kind: "work_paid", fee_atomic: "1001" },
+    ),
+  });
+  renderPage(<StatementTab address={OWNED} />);
+  await screen.findByText("Referral commission");
+  expect(screen.getByText("Oct 6, 2024").getAttribute("href")).toContain("tab=fees");
+  screen.getByText("0.00001001");
+});

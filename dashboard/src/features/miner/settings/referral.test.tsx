@@ -1,0 +1,49 @@
+import { fireEvent, screen } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { noteInvitation } from "@/api/invitation";
+import { referral } from "@/lib/messages/incentives";
+import { BOUND, CODE, OFF, ON, UNBOUND } from "@/testing/incentives";
+import { OF_OWNED, showOwned } from "@/testing/owner";
+import { problem } from "@/testing/render";
+
+afterEach(() => vi.unstubAllGlobals());
+
+const PATH = `${OF_OWNED}/referral`;
+const kept = () => localStorage.getItem("raftpool.referral");
+
+test.each([
+  ["refused", problem(409, "refused", "no such code"), /no such code/],
+  ["not answered", problem(504, "outcome_unknown", "late"), /read again/],
+])("a remembered code that is %s is kept until it is bound", async (_, failure, words) => {
+  noteInvitation(`?ref=${CODE}`);
+  const answers = [failure, BOUND];
+  const { changes } = showOwned({
+    answers: {
+      ...ON,
+      [`GET ${PATH}`]: () => (answers.length > 0 ? UNBOUND : BOUND),
+      [`PUT ${PATH}`]: () => answers.shift(),
+    },
+  });
+  const bind = await screen.findByText(referral.bind);
+  expect(changes()).toEqual([]);
+  fireEvent.click(bind);
+  await screen.findByText(words);
+  expect(kept()).toContain(CODE);
+  fireEvent.click(bind);
+  await screen.findByText(/^Bound until .* 0.00000087 XEL/);
+  expect(changes().map(({ body }) => body)).toEqual([{ code: CODE }, { code: CODE }]);
+  expect(kept()).toBeNull();
+});
+
+test("who comes with a code too late is told so", async () => {
+  noteInvitation(`?ref=${CODE}`);
+  showOwned({ answers: { ...ON, [PATH]: { binding: null, can_bind_until_ms: null } } });
+  await screen.findByText(referral.tooLate);
+});
+
+test("a referral that is over is still told, also without incentives", async () => {
+  showOwned({
+    answers: { ...OFF, [PATH]: { ...BOUND, binding: { ...BOUND.binding, ends_at_ms: 1 } } },
+  });
+  await screen.findByText(/^Was bound until/);
+});

@@ -1,0 +1,42 @@
+import { useQuery } from "@tanstack/react-query";
+import { useIncentives } from "@/api/incentives";
+import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { bindReferral, referralQuery } from "@/api/ownership";
+import { referral as words } from "@/lib/messages/incentives";
+import { Note } from "@/ui/form";
+import { BindForm, describeBinding } from "@/ui/incentives/binding";
+import { Loaded } from "@/ui/panel";
+import { Section } from "@/ui/section";
+import { useChange } from "./change";
+import { ChangeNote } from "./change-note";
+
+/** Binds the address to a referral code, and tells afterwards what came of it. */
+export function ReferralSection({ address }: { address: string }) {
+  const query = useQuery(referralQuery(address));
+  const isOffered = Boolean(useIncentives().incentives?.referral);
+  const invitation = useInvitation();
+  const change = useChange(
+    address,
+    (code: string) => bindReferral(address, code),
+    (answer) => answer && forgetInvitation(),
+  );
+  const isOfUse = query.data?.can_bind_until_ms !== null || invitation !== null;
+  if (!query.data?.binding && !(isOffered && isOfUse)) return null;
+  const action = { isBusy: change.state === "saving", error: change.error, run: change.send };
+  return (
+    <Section title={words.title} text={words.text}>
+      <Loaded query={query} skeleton={<span className="skeleton h-36 w-full" />}>
+        {({ binding, can_bind_until_ms }) => {
+          if (binding) return <Note>{describeBinding(binding)}</Note>;
+          if (can_bind_until_ms === null) return <Note>{words.tooLate}</Note>;
+          return (
+            <div className="flex flex-col gap-3">
+              <BindForm invitation={invitation} until_ms={can_bind_until_ms} action={action} />
+              <ChangeNote change={change} />
+            </div>
+          );
+        }}
+      </Loaded>
+    </Section>
+  );
+}

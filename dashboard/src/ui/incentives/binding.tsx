@@ -1,0 +1,49 @@
+import { type ReactNode, useState } from "react";
+import type { OwnReferral } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { poolNow } from "@/lib/clock";
+import { referral as words } from "@/lib/messages/incentives";
+import { formatDay, formatMoment } from "@/lib/time";
+import { TextField } from "../field";
+import { Form } from "../form";
+
+/** What came of a referral, for the one who was referred. */
+export function describeBinding(binding: NonNullable<OwnReferral["binding"]>): string {
+  const say = binding.ends_at_ms > poolNow() ? words.bound : words.wasBound;
+  return say(formatDay(binding.last_day), formatXel(binding.commission_atomic));
+}
+
+/** Takes a code as it is typed or pasted; the node reads it, and says what is wrong with it. */
+export function BindForm({
+  invitation,
+  until_ms,
+  action,
+  children,
+}: {
+  invitation: string | null;
+  until_ms: number;
+  action: { isBusy: boolean; error: string | undefined; run: (code: string) => void };
+  children?: ReactNode;
+}) {
+  const [code, setCode] = useState(invitation ?? "");
+  return (
+    <Form
+      action={action}
+      submit={words.bind}
+      onSubmit={() => action.run(code)}
+      className="max-w-[28rem]"
+    >
+      {children}
+      <TextField
+        label={words.field}
+        hint={words.until(formatMoment(until_ms))}
+        required
+        autoComplete="off"
+        autoCapitalize="none"
+        spellCheck={false}
+        value={code}
+        onChange={(event) => setCode(event.target.value)}
+      />
+    </Form>
+  );
+}

@@ -1,0 +1,29 @@
+import { Link } from "@tanstack/react-router";
+import type { AnnouncedBonus, PastBonus } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { units } from "@/lib/messages";
+import { bonus as words } from "@/lib/messages/incentives";
+import { formatDays, formatDuration } from "@/lib/time";
+import { useNow } from "../when";
+
+/** The coming bonus in one line, with its pot and a countdown. */
+export function BonusLink({ bonus, className }: { bonus: AnnouncedBonus; className: string }) {
+  const left_ms = bonus.ends_at_ms - useNow();
+  const isEnough = BigInt(bonus.pot_atomic) >= BigInt(bonus.rules.pot_min_atomic);
+  const countdown = (isEnough ? words.sharedIn : words.endsIn)(formatDuration(left_ms));
+  const pot = `${formatXel(bonus.pot_atomic, { digits: 2 })} ${units.xel}`;
+  return (
+    <Link to="/bonus" className={className}>
+      {`${words.names[bonus.rules.period]}: ${pot}, ${left_ms > 0 ? countdown : words.due}`}
+    </Link>
+  );
+}
+
+/** The period of a past bonus, leading to its computation. */
+export function PeriodLink({ bonus }: { bonus: PastBonus }) {
+  return (
+    <Link to="/bonus" search={{ day: bonus.last_day }} className="link">
+      {formatDays(bonus.first_day, bonus.last_day)}
+    </Link>
+  );
+}

@@ -1,0 +1,17 @@
+import type { PastBonus } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { bonus as words } from "@/lib/messages/incentives";
+import { formatExactly } from "@/lib/number";
+import { Xel } from "../pool/xel";
+import type { ColumnOf } from "../rows";
+
+/** One address's part of a bonus, with every digit that it was computed from. */
+export const PART_COLUMNS: ColumnOf<{ bonus: PastBonus; work: string; amount_atomic: string }>[] = [
+  {
+    name: words.computation,
+    isNumber: true,
+    cell: ({ bonus, work }) =>
+      `${formatXel(bonus.pot_atomic)} × ${formatExactly(work)} / ${formatExactly(bonus.shared_work)}`,
+  },
+  { name: words.amount, isNumber: true, cell: (part) => <Xel atomic={part.amount_atomic} /> },
+];

@@ -1,0 +1,57 @@
+import type { DayCredit, FullCredit } from "@/api/incentives";
+import { formatXel } from "@/lib/amount";
+import { tiers, credits as words } from "@/lib/messages/incentives";
+import { formatBasisPoints, formatHashrate } from "@/lib/number";
+import { formatDay } from "@/lib/time";
+import { Empty } from "../panel";
+import { Xel } from "../pool/xel";
+import { type ColumnOf, type Paged, PagedRows } from "../rows";
+
+type Credit = DayCredit & Partial<FullCredit>;
+
+const COLUMNS: ColumnOf<Credit>[] = [
+  { name: words.day, cell: ({ day }) => formatDay(day) },
+  {
+    name: words.standing,
+    cell: ({ hashrate, loyal_days }) =>
+      loyal_days === null
+        ? words.withOthers
+        : words.standingOf(formatHashrate(hashrate), loyal_days),
+  },
+  { name: words.computation, isNumber: true, cell: (credit) => <Computation {...credit} /> },
+  { name: tiers.rebate, isNumber: true, cell: (credit) => <Xel atomic={credit.rebate_atomic} /> },
+];
+
+/** Columns that most miners have nothing in. */
+const RARE = [
+  ["commission_atomic", words.commission],
+  ["to_referrer_atomic", words.toReferrer],
+  ["to_pot_atomic", words.toPot],
+] as const;
+
+/** Each day's credit with what it was computed from. */
+export function CreditsTable({ query }: { query: Paged<Credit> }) {
+  const items = query.data?.pages.flatMap((page) => page.items) ?? [];
+  const used = RARE.filter(([field]) => items.some((credit) => (credit[field] ?? "0") !== "0"));
+  const more = used.map(([field, name]) => ({
+    name,
+    isNumber: true,
+    cell: (credit: Credit) => <Xel atomic={credit[field] ?? "0"} />,
+  }));
+  const empty = <Empty title={words.empty}>{words.emptyText}</Empty>;
+  return <PagedRows query={query} columns={[...COLUMNS, ...more]} empty={empty} />;
+}
+
+function Computation({ fee_atomic, rebate_bps, set_aside_atomic }: Credit) {
+  const isCapped = (BigInt(fee_atomic) * BigInt(rebate_bps)) / 10_000n > BigInt(set_aside_atomic);
+  return (
+    <span>
+      {`${formatXel(fee_atomic, { digits: 8 })} × ${formatBasisPoints(rebate_bps)}`}
+      {isCapped && (
+        <span className="block text-sm text-muted">
+          {words.capped(formatXel(set_aside_atomic, { digits: 8 }))}
+        </span>
+      )}
+    </span>
+  );
+}

@@ -1,0 +1,27 @@
+import type { ReactNode } from "react";
+import { referral as words } from "@/lib/messages/incentives";
+import { Button } from "../button";
+
+/** Reminds a visitor of the code they came with; the children say how to go on. */
+export function InvitationNote({
+  code,
+  onDecline,
+  children,
+}: {
+  code: string;
+  onDecline: () => void;
+  children: ReactNode;
+}) {
+  return (
+    <div className="panel flex flex-wrap items-center gap-x-6 gap-y-2 !border-accent px-5 py-3 max-sm:px-4">
+      <p className="flex-1 basis-72">
+        {words.invited}{" "}
+        <code translate="no" className="font-mono">
+          {code}
+        </code>
+        . {words.costsNothing} {children}
+      </p>
+      <Button onClick={onDecline}>{words.decline}</Button>
+    </div>
+  );
+}
