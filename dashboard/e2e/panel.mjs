@@ -15,6 +15,7 @@ const PAYOUT_DEADLINE_MS = 400_000;
 export function panelTests(world) {
   const story = (name, steps, options) => test(name, () => visit(world, steps, options));
   story("an owner asks for two approvals, with before and after, and fills the reserve", setUp);
+  story("an owner sees what incentives cost, sets them, fills the pot and ends them", offer);
   story("an owner makes a cashier of a viewer, who had no buttons", promote);
   story("on a phone: a miner is found, held, banned and given a token", support, { view: "phone" });
   story("two operators approve a payout on two nodes while the leader is killed", approve);
@@ -95,6 +96,59 @@ async function setUp(page, world) {
   await row(page, "0.00000005 XEL from deposits to reserve").waitFor();
   await button(row(page, "<b>four eyes</b>"), "Show settings").click();
   assert.deepEqual(await cells(), difference);
+}
+
+async function offer(page, world) {
+  const group = (name) => page.getByRole("group", { name, exact: true });
+  await enter(page, world, 2);
+  await open(page, "Settings");
+  await button(page, "Add a tier").click();
+  await field(page, "Hashrate from (kH/s)").fill("1,5 MH/s");
+  await field(group("Tier 1"), "Rebate (% of the fee)").fill("12.5 %");
+  await button(page, "Add an address").click();
+  await field(page, "Address").fill(ALICE.slice(0, -1));
+  await page.getByText("This address is mistyped").waitFor();
+  await field(page, "Address").fill(` ${ALICE} `);
+  await field(group("Address 1"), "Rebate (% of the fee)").fill("50");
+  await field(page, "Bonus").selectOption("Weekly");
+  await field(page, "Fees into the pot (%)").fill("5");
+  await field(page, "Referral commission (%)").fill("96");
+  await button(page, "Review").click();
+  await dialog(page).getByText("could give more than fees bring").waitFor();
+  await button(page, "Cancel").click();
+  await field(page, "Referral commission (%)").fill("10");
+  await look(page, "panel-incentives");
+  await button(page, "Review").click();
+  await row(dialog(page), "12.5 % back from 1500 kH/s").waitFor();
+  // Which of both depends on whether the pool has seen a midnight.
+  await dialog(page)
+    .getByText(/took no fees|Fees taken/)
+    .waitFor();
+  await look(page, "panel-incentives-review");
+  await confirm(page);
+  const { settings } = await page.evaluate(async () => (await fetch("/admin/v1/settings")).json());
+  assert.deepEqual(settings.incentives, {
+    tiers: [{ hashrate_min: "1500000", days_min: 0, rebate_bps: 1_250 }],
+    address_rebates_bps: { [ALICE]: 5_000 },
+    referral_bps: 1_000,
+    bonus: { period: "week", mark_bps: 0, days_min: 5, fee_part_bps: 500, pot_min_atomic: "0" },
+  });
+  await open(page, "Money");
+  await button(page, "Move funds").click();
+  await field(page, "From").selectOption("Deposits");
+  await field(page, "To").selectOption("Bonus pot");
+  await confirm(page, { "Amount (XEL)": "0.00000007" });
+  await region(page, "Pool").getByText("Set aside for incentives").waitFor();
+
+  await open(page, "Settings");
+  for (const name of ["Tier 1", "Address 1"]) await button(group(name), "Remove").click();
+  await field(page, "Bonus").selectOption("None");
+  await field(page, "Referral commission (%)").fill("0");
+  await change(page, "Review", { Reason: "too dear" });
+  await open(page, "Audit log");
+  await row(page, "0.00000007 XEL from deposits to bonus").waitFor();
+  await button(row(page, "too dear"), "Show settings").click();
+  await row(dialog(page), ALICE).getByText("Not set").waitFor();
 }
 
 async function promote(page, world) {

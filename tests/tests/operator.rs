@@ -1,5 +1,8 @@
 //! What an operator does to a running pool from the command line, and what a stopped one answers.
 
+#[path = "operator/incentives.rs"]
+mod incentives;
+
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;

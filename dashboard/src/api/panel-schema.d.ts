@@ -1039,6 +1039,56 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/admin/v1/settings/forecast": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["ForecastRequest"];
+        };
+      };
+      responses: {
+        /** @description The answer. */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["ForecastAnswer"] & {
+              /**
+               * Format: int64
+               * @description Log index the value was read at.
+               */
+              index: number;
+              /**
+               * Format: int64
+               * @description Ledger time of that moment.
+               */
+              ledger_time_ms: number;
+            };
+          };
+        };
+      };
+    };
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/admin/v1/status": {
     parameters: {
       query?: never;
@@ -1647,7 +1697,7 @@ export interface components {
     };
     /**
      * @description The keys and values of the configuration's `[settings]`, with `network` and `pool_address`; amounts
-     *     are decimal text.
+     *     and hashrates are decimal text.
      */
     AdminSettings: {
       [key: string]: unknown;
@@ -2019,6 +2069,21 @@ export interface components {
       /** @description Its name in snake case. */
       kind: string;
     };
+    /** @description Its answer. */
+    ForecastAnswer: {
+      /** @description Null while the node has not read all miners: the same request has it read on. */
+      cost: null | components["schemas"]["IncentivesCost"];
+      /**
+       * Format: uint64
+       * @description How many it has read.
+       */
+      miners_read: number;
+    };
+    /** @description The body of `POST /admin/v1/settings/forecast`. */
+    ForecastRequest: {
+      /** @description The settings as they might be. */
+      settings: components["schemas"]["AdminSettings"];
+    };
     /** @description The metrics of a node that health is judged by; null where the node has no such thing. */
     Gauges: {
       /**
@@ -2125,6 +2190,31 @@ export interface components {
     };
     /** @description The answer of `GET /admin/v1/holds`. */
     Holds: components["schemas"]["Source"] & components["schemas"]["Page_Hold"];
+    /** @description An estimate of what rules would have cost in the last 30 whole days. */
+    IncentivesCost: {
+      /** @description The same if everybody had the best rebate and a referrer. */
+      at_most_atomic: components["schemas"]["Decimal"];
+      /** @description What the referrals that there are would have brought. */
+      commissions_atomic: components["schemas"]["Decimal"];
+      /** @description The fees that miners paid. */
+      fees_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description Addresses with work.
+       */
+      miners: number;
+      /**
+       * Format: uint64
+       * @description Those of them with a rebate on any day.
+       */
+      miners_with_rebate: number;
+      /** @description What would have gone into the pot. */
+      pot_atomic: components["schemas"]["Decimal"];
+      /** @description What they would have got back. */
+      rebates_atomic: components["schemas"]["Decimal"];
+      /** @description These three together. */
+      total_atomic: components["schemas"]["Decimal"];
+    };
     /** @description How a setting is entered. Choices are values with their labels. */
     Input:
       | {
@@ -2158,6 +2248,10 @@ export interface components {
           /** @enum {string} */
           kind: "some_of";
           of: [string, string][];
+        }
+      | {
+          /** @enum {string} */
+          kind: "incentives";
         }
       | {
           /** @enum {string} */

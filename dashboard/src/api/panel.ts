@@ -1,7 +1,7 @@
 // What the panel asks of its listener, typed by the document that the server makes of its paths.
 
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { useEffect } from "react";
+import { useEffect, useState } from "react";
 import type { components, paths } from "./panel-schema";
 import { ask } from "./private";
 
@@ -74,6 +74,26 @@ export function useList<P extends ReadPath, Row>(
     if (isLooking && count > 0) void fetchNextPage();
   }, [isLooking, count, fetchNextPage]);
   return { ...list, first: pages?.[0], data: isLooking ? undefined : rows };
+}
+
+/** What incentives would have cost. The node reads some thousand miners for each request. */
+export function useForecast(settings: Schemas["AdminSettings"]) {
+  const path = "/settings/forecast";
+  const [minersRead, setMinersRead] = useState(0);
+  const query = useQuery({
+    // Not among the panel's: every change would wait until it is computed again.
+    queryKey: [path, settings],
+    gcTime: 0,
+    staleTime: Number.POSITIVE_INFINITY,
+    queryFn: async ({ signal }) => {
+      for (;;) {
+        const answer = await ask<Done<typeof path>>("POST", ADMIN + path, { settings }, signal);
+        if (answer.cost) return answer.cost;
+        setMinersRead(answer.miners_read);
+      }
+    },
+  });
+  return { query, minersRead };
 }
 
 export function readOnce<P extends ReadPath>(path: P) {

@@ -14,6 +14,7 @@ mod body;
 mod books;
 mod changes;
 mod drain;
+mod forecast;
 mod members;
 mod miners;
 mod payouts;

@@ -32,6 +32,7 @@ use crate::dto::rules::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
 };
+use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
 use crate::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
 use crate::dto::token::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenMade, TokenRules, Tokens,
@@ -131,6 +132,8 @@ paths! {
     SETTINGS: Get<At<SettingsInForce>> = "/admin/v1/settings";
     /// Changes them.
     CHANGE_SETTINGS: Post<SettingsRequest, Changed> = "/admin/v1/settings";
+    /// What the incentives of some settings would have cost; changes nothing, and is asked until it tells.
+    FORECAST: Post<ForecastRequest, At<ForecastAnswer>> = "/admin/v1/settings/forecast";
     /// Every account, and how safe the reserve is.
     ACCOUNTS: Get<At<AccountsAndReserve>> = "/admin/v1/accounts";
     /// Moves money between accounts.

@@ -24,6 +24,11 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/payments.md"),
     ),
     (
+        "incentives",
+        "fee tiers, referrals and bonuses",
+        include_str!("../../../docs/incentives.md"),
+    ),
+    (
         "accounts",
         "one place for several addresses",
         include_str!("../../../docs/accounts.md"),
@@ -62,6 +67,11 @@ const PAGES: &[(&str, &str, &str)] = &[
         "panel",
         "run the pool from a browser",
         include_str!("../../../docs/panel.md"),
+    ),
+    (
+        "incentives-setup",
+        "offer them, and see the cost",
+        include_str!("../../../docs/incentives-setup.md"),
     ),
     (
         "backups",

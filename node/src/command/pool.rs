@@ -1,6 +1,7 @@
 //! `raftpool pool`
 
 mod accounts;
+mod forecast;
 mod history;
 mod settings;
 
@@ -26,7 +27,8 @@ pub(crate) enum PoolCommand {
     ///
     /// Reads the `[settings]` section (a key that is left out has its default), shows line by
     /// line what would change, asks, and changes it. New fees hold for the blocks found from then
-    /// on. The network and the pool's address can never be changed.
+    /// on. The network and the pool's address can never be changed. Of new incentives it tells
+    /// what they would have cost in the last 30 days.
     Apply(ApplyArgs),
     /// Show what was changed by hand, newest first: by whom, when and why
     ///
@@ -34,12 +36,13 @@ pub(crate) enum PoolCommand {
     History(ChangesArgs),
     /// Show the accounts and how safe the reserve of PPS and FPPS is
     Accounts(LookArgs),
-    /// Move money between accounts: fill the reserve, take fees out, give some away
+    /// Move money between accounts: fill the reserve or the bonus, take fees out, give some away
     ///
     /// From deposits to the reserve after you have sent coins to the pool's address; from the
     /// reserve to fees_pps or fees_fpps; from fees to the reserve, to the donations or to a miner's
     /// balance, which the next payout pays; from rounding to the reserve or a miner; from donations
-    /// to a miner.
+    /// to a miner. To the bonus from deposits, fees or rounding; from it to fees_pplns or the reserve
+    /// while no bonus is announced.
     Move(MoveArgs),
 }
 

@@ -6,5 +6,7 @@
 
 mod api;
 mod commands;
+mod export;
 mod list;
 mod node;
+mod settings;

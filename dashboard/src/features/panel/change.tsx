@@ -37,6 +37,7 @@ type Props<P extends ChangePath> = {
   /** The address or name that it is about. */
   about?: string;
   kind?: "primary" | "plain" | "danger";
+  wide?: boolean;
   /** Whether miners get to read the reason. */
   isPublic?: boolean;
   onDone?: () => unknown;
@@ -94,12 +95,12 @@ export function Changes({
 
 export function ChangeButton<P extends ChangePath>(props: Props<P>) {
   const { show } = useDesk();
-  const { path, label, title = label, kind } = props;
+  const { path, label, title = label, kind, wide = false } = props;
   if (!useMay(path)) return null;
   return (
     <Button
       kind={kind === "primary" ? kind : "plain"}
-      onClick={() => show({ title, content: <ChangeForm {...props} /> })}
+      onClick={() => show({ title, wide, content: <ChangeForm {...props} /> })}
     >
       {label}
     </Button>

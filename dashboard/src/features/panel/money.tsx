@@ -19,17 +19,18 @@ import { atomicOf } from "./units";
 const OF_MINERS = ["mature", "in_flight", "undistributed", "immature", "paid", "network_fees"];
 /** The books have them below zero, so that the sum of all is zero. */
 const SOURCES = ["income", "expected", "deposits", "reconciled"];
-const FROM_FEES = ["reserve", "donations", "mature"];
+const FROM_FEES = ["reserve", "bonus", "donations", "mature"];
 /** Where the ledger lets money move. */
 const WAYS: Record<string, string[]> = {
   fees_pplns: FROM_FEES,
   fees_solo: FROM_FEES,
   fees_pps: FROM_FEES,
   fees_fpps: FROM_FEES,
-  deposits: ["reserve"],
+  deposits: ["reserve", "bonus"],
   reserve: ["fees_pps", "fees_fpps"],
-  rounding: ["reserve", "mature"],
+  rounding: ["reserve", "bonus", "mature"],
   donations: ["mature"],
+  bonus: ["fees_pplns", "reserve"],
 };
 const TONES = { safe: "good", low: "warn", exhausted: "bad", stopped: "bad" } as const;
 

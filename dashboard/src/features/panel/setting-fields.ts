@@ -1,12 +1,19 @@
 // A setting of the pool as a text in people's units, and back. The node says which there are.
 
 import type { Schemas } from "@/api/panel";
+import { checkAddress } from "@/lib/address";
+import { addresses } from "@/lib/messages";
 import { settings as words } from "@/lib/messages/panel";
 import { trimmed } from "@/lib/typed";
-import { atomicOf, exact, scaled, unscaled, XEL_DIGITS } from "./units";
+import { atomicOf, exact, hashrateOf, scaled, unscaled, XEL_DIGITS } from "./units";
 
 export type PoolSettings = Schemas["AdminSettings"];
-export type Field = Pick<Schemas["SettingField"], "key" | "input" | "label"> & { hint?: string };
+export type Field = {
+  key: string;
+  label: string;
+  hint?: string;
+  input: Schemas["Input"] | { kind: "hashrate" | "address" };
+};
 export type Typed = Record<string, string>;
 
 export function choicesOf({ input }: Field): Record<string, string> | undefined {
@@ -17,6 +24,7 @@ export function textOf({ key, input }: Field, settings: PoolSettings): string {
   const text = String(settings[key] ?? "");
   if (text === "") return text;
   if (input.kind === "number") return unscaled(BigInt(text), input.of);
+  if (input.kind === "hashrate") return unscaled(BigInt(text), 3);
   return input.kind.startsWith("amount") ? unscaled(BigInt(text), XEL_DIGITS) : text;
 }
 
@@ -25,8 +33,16 @@ function read({ input }: Field, text: string): unknown {
   if (input.kind === "number") return exact(scaled(text, input.of));
   if (input.kind === "amount_or_none" && trimmed(text) === "") return null;
   if (input.kind.startsWith("amount")) return atomicOf(text);
+  if (input.kind === "hashrate") return hashrateOf(text);
+  if (input.kind === "address") return addressOf(text);
   if (input.kind === "some_of") return text.split(",").filter(Boolean);
   return input.kind === "switch" ? text === "true" : text;
+}
+
+function addressOf(text: string): string {
+  const checked = checkAddress(text);
+  if (!checked.ok) throw new Error(addresses.problems[checked.problem]);
+  return checked.address;
 }
 
 /** The settings with what was typed; what nobody touched is sent back as it came. */
@@ -49,8 +65,4 @@ export function shown(field: Field, settings: PoolSettings): string {
   const choices = Object.entries(choicesOf(field) ?? {});
   const chosen = choices.filter(([value]) => text.split(",").includes(value));
   return chosen.map(([, label]) => label).join(", ") || text || words.unset;
-}
-
-export function differing(fields: Field[], before: PoolSettings, after: PoolSettings): Field[] {
-  return fields.filter((field) => shown(field, before) !== shown(field, after));
 }

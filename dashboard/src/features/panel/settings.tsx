@@ -5,21 +5,14 @@ import { useState } from "react";
 import { useRead } from "@/api/panel";
 import { settings as words } from "@/lib/messages/panel";
 import { Button } from "@/ui/button";
-import { SelectField, TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ChangeButton, useMay, useOperator } from "./change";
-import { Fact, Options } from "./parts";
-import {
-  choicesOf,
-  differing,
-  edited,
-  type Field,
-  type PoolSettings,
-  shown,
-  type Typed,
-  textOf,
-} from "./setting-fields";
+import { draftOf, isOn, type RulesDraft, ruleLines, rulesOf } from "./incentive-fields";
+import { Cost, IncentivesEditor } from "./incentives";
+import { Fact } from "./parts";
+import { edited, type Field, type PoolSettings, shown, type Typed } from "./setting-fields";
+import { Inputs } from "./setting-inputs";
 import { Table } from "./table";
 
 const useFields = () => useOperator().setting_fields;
@@ -43,17 +36,11 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
       <Table
         rows={differing(useFields(), before, after)}
         empty={words.changed(0)}
-        keyOf={(field) => field.key}
+        keyOf={(row) => row.name}
         columns={[
-          { name: words.setting, cell: (field) => field.label },
-          {
-            name: words.before,
-            cell: (field) => <span className="text-muted">{shown(field, before)}</span>,
-          },
-          {
-            name: words.after,
-            cell: (field) => <b className="font-semibold">{shown(field, after)}</b>,
-          },
+          { name: words.setting, cell: (row) => row.name },
+          { name: words.before, cell: (row) => <span className="text-muted">{row.was}</span> },
+          { name: words.after, cell: (row) => <b className="font-semibold">{row.is}</b> },
         ]}
       />
     </div>
@@ -63,67 +50,64 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
 export function Values({ settings, fields }: { settings: PoolSettings; fields?: Field[] }) {
   const all = useFields();
   return (
-    <dl>
-      {(fields ?? all).map((field) => (
-        <Fact key={field.key} name={field.label}>
-          {shown(field, settings)}
+    <dl className="[overflow-wrap:anywhere]">
+      {linesOf(fields ?? all, settings).map(([name, text]) => (
+        <Fact key={name} name={name}>
+          {text}
         </Fact>
       ))}
     </dl>
   );
 }
 
-type Draft = { before: PoolSettings; typed: Typed };
+type Draft = { before: PoolSettings; typed: Typed; incentives?: RulesDraft };
 
 function Editor({ inForce }: { inForce: PoolSettings }) {
   const mayChange = useMay("/settings");
-  const [draft, setDraft] = useState<Draft | null>(null);
-  const { before, typed }: Draft = draft ?? { before: inForce, typed: {} };
   const all = useFields();
-  const { errors } = edited(all, before, typed);
+  const [begun, setDraft] = useState<Draft | null>(null);
+  const draft: Draft = begun ?? { before: inForce, typed: {} };
+  const { errors } = edited(all, draft.before, draft.typed);
+  const content = (fields: Field[]) => {
+    const kind = fields[0]?.input.kind;
+    if (!mayChange || kind === "fixed") return <Values settings={inForce} fields={fields} />;
+    return kind === "incentives" ? (
+      <IncentivesEditor
+        draft={draft.incentives ?? draftOf(draft.before)}
+        onChange={(incentives) => setDraft({ ...draft, incentives })}
+      />
+    ) : (
+      <Inputs
+        {...draft}
+        fields={fields}
+        errors={errors}
+        onChange={(typed) => setDraft({ ...draft, typed })}
+      />
+    );
+  };
   return (
     <>
-      {[...new Set(all.map((field) => field.group))].map((group) => {
-        const fields = all.filter((field) => field.group === group);
-        return (
-          <Panel key={group} title={group}>
-            {mayChange && fields[0]?.input.kind !== "fixed" ? (
-              <div className="grid gap-4 sm:grid-cols-2 md:grid-cols-3">
-                {fields.map((field) => (
-                  <Input
-                    key={field.key}
-                    field={field}
-                    text={typed[field.key] ?? textOf(field, before)}
-                    error={errors[field.key]}
-                    onChange={(text) =>
-                      setDraft({ before, typed: { ...typed, [field.key]: text } })
-                    }
-                  />
-                ))}
-              </div>
-            ) : (
-              <Values settings={inForce} fields={fields} />
-            )}
-          </Panel>
-        );
-      })}
-      {draft && <Review {...draft} inForce={inForce} onEnd={() => setDraft(null)} />}
+      {[...new Set(all.map((field) => field.group))].map((group) => (
+        <Panel key={group} title={group}>
+          {content(all.filter((field) => field.group === group))}
+        </Panel>
+      ))}
+      {begun && <Review {...draft} inForce={inForce} onEnd={() => setDraft(null)} />}
     </>
   );
 }
 
 function Review({
-  before,
-  typed,
   inForce,
   onEnd,
+  ...draft
 }: Draft & { inForce: PoolSettings; onEnd: () => void }) {
   const fields = useFields();
-  const { after, errors } = edited(fields, before, typed);
+  const { before } = draft;
+  const { after, isWrong } = outcome(fields, draft);
   const changes = differing(fields, before, after).length;
   const obstacle =
-    (differing(fields, before, inForce).length > 0 && words.overtaken) ||
-    (Object.keys(errors).length > 0 && words.mend);
+    (differing(fields, before, inForce).length > 0 && words.overtaken) || (isWrong && words.mend);
   return (
     <div className="panel sticky bottom-3 flex items-center gap-2 border-line-strong px-4 py-2.5 shadow-lg">
       <p className="mr-auto font-medium">{obstacle || words.changed(changes)}</p>
@@ -135,68 +119,37 @@ function Review({
           path="/settings"
           {...words.review}
           kind="primary"
+          wide
           body={() => ({ settings: after, replaces: before })}
           onDone={onEnd}
         >
           <Difference before={before} after={after} />
+          {draft.incentives && isOn(after) && <Cost settings={after} />}
         </ChangeButton>
       )}
     </div>
   );
 }
 
-function Input({
-  field,
-  text,
-  error,
-  onChange,
-}: {
-  field: Field;
-  text: string;
-  error: string | undefined;
-  onChange: (text: string) => void;
-}) {
-  const choices = choicesOf(field);
-  const { label, hint } = field;
-  if (!choices)
-    return (
-      <TextField
-        label={label}
-        hint={hint}
-        error={error}
-        inputMode="decimal"
-        value={text}
-        onChange={(event) => onChange(event.target.value)}
-      />
-    );
-  if (field.input.kind !== "some_of")
-    return (
-      <SelectField
-        label={label}
-        hint={hint}
-        value={text}
-        onChange={(event) => onChange(event.target.value)}
-      >
-        <Options names={choices} />
-      </SelectField>
-    );
-  const chosen = text.split(",");
-  const toggled = (value: string) =>
-    chosen.includes(value) ? chosen.filter((other) => other !== value) : [...chosen, value];
-  return (
-    <fieldset className="flex flex-wrap gap-x-4">
-      <legend className="mb-1 text-sm font-medium">{label}</legend>
-      {Object.entries(choices).map(([value, title]) => (
-        <label key={value} className="flex min-h-10 items-center gap-1.5">
-          <input
-            type="checkbox"
-            className="size-4 accent-accent"
-            checked={chosen.includes(value)}
-            onChange={() => onChange(toggled(value).join())}
-          />
-          {title}
-        </label>
-      ))}
-    </fieldset>
+function outcome(fields: Field[], { before, typed, incentives }: Draft) {
+  const { after, errors } = edited(fields, before, typed);
+  const read = incentives && rulesOf(incentives);
+  if (read) after.incentives = read.rules;
+  return { after, isWrong: read?.isWrong || Object.keys(errors).length > 0 };
+}
+
+function linesOf(fields: Field[], settings: PoolSettings): [name: string, text: string][] {
+  return fields.flatMap((field): [string, string][] =>
+    field.input.kind === "incentives"
+      ? ruleLines(settings)
+      : [[field.label, shown(field, settings)]],
   );
+}
+
+function differing(fields: Field[], before: PoolSettings, after: PoolSettings) {
+  const was = new Map(linesOf(fields, before));
+  const is = new Map(linesOf(fields, after));
+  return [...new Set([...is.keys(), ...was.keys()])]
+    .map((name) => ({ name, was: was.get(name) ?? words.unset, is: is.get(name) ?? words.unset }))
+    .filter((row) => row.was !== row.is);
 }

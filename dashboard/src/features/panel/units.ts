@@ -36,3 +36,10 @@ export const atomicOf = (xel: string) => String(scaled(xel, XEL_DIGITS));
 /** Milliseconds of so many hours or days. */
 export const durationOf = (typed: string, unit_ms: number) =>
   exact(scaled(typed, 2) * BigInt(unit_ms / 100));
+
+/** Hashes per second of so many kH/s, or of a number with another unit. */
+export function hashrateOf(typed: string): string {
+  const unit = /([kmgt](h(\/s)?)?|h(\/s)?)\s*$/i;
+  const first = unit.exec(typed)?.[0].charAt(0) ?? "k";
+  return String(scaled(typed.replace(unit, ""), 3 * "hkmgt".indexOf(first.toLowerCase())));
+}

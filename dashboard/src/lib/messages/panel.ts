@@ -284,6 +284,8 @@ export const money = {
     reserve: "Reserve",
     rounding: "Rounding",
     donations: "Donations",
+    incentives: "Set aside for incentives",
+    bonus: "Bonus pot",
     fee_budget: "Set aside for network fees",
     network_fees_pool: "Network fees paid by the pool",
     income: "Settled blocks",
@@ -332,6 +334,59 @@ export const settings = {
   overtaken: "The settings have changed since you began. Discard your changes to see them.",
   discard: "Discard",
   review: { label: "Review", title: "Change settings", submit: "Apply" },
+};
+
+export const incentives = {
+  tiers: {
+    title: "Fee tiers",
+    note: "By the average hashrate of 30 days and the loyal days of 90. The best one reached counts.",
+    add: "Add a tier",
+    row: (number: number) => `Tier ${number}`,
+  },
+  addresses: {
+    title: "Rebates by address",
+    note: "One counts where no tier is better.",
+    add: "Add an address",
+    row: (number: number) => `Address ${number}`,
+  },
+  remove: "Remove",
+  hashrate: "Hashrate from (kH/s)",
+  loyalDays: "Loyal days from",
+  rebate: "Rebate (% of the fee)",
+  address: columns.address,
+  twice: "This address has a rebate already.",
+  back: (percent: string) => `${percent} % back`,
+  tier: (percent: string, hashrate: string, days: number) =>
+    `${percent} % back from ${hashrate} kH/s and ${count(days, "loyal day")}`,
+  referral: {
+    label: "Referral commission (%)",
+    hint: "Of the fee after the rebate. 0: no referrals.",
+  },
+  bonus: "Bonus",
+  periods: { "": "None", week: "Weekly", month: "Monthly" },
+  feePart: {
+    label: "Fees into the pot (%)",
+    hint: "After rebates. You can also fill it under Money.",
+  },
+  mark: { label: "Work needed for the bonus (%)", hint: "Of the pool's work in the period." },
+  days: {
+    label: "Days needed for the bonus",
+    hint: "Below 3, hashrate rented for a day can share too.",
+  },
+  potMin: { label: "Smallest pot (XEL)", hint: "A smaller one waits for the next period." },
+  cost: "Estimated cost in the last 30 whole days",
+  reading: (miners: string) => `Reading the books: ${miners} miners so far.`,
+  noFees: "Nothing: the pool took no fees in them.",
+  costs: [
+    ["fees_atomic", "Fees taken"],
+    ["rebates_atomic", "Rebates"],
+    ["commissions_atomic", "Commissions"],
+    ["pot_atomic", "Into the pot"],
+    ["total_atomic", "Together"],
+    ["at_most_atomic", "If all had the best rebate and a referrer"],
+  ] as const,
+  withRebate: "Miners with a rebate",
+  of: (some: string, all: string) => `${some} of ${all}`,
 };
 
 export const audit = {

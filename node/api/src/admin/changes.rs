@@ -11,6 +11,7 @@ use raftpool_ledger::operators::{by_operator, by_operator_seeing};
 use raftpool_ledger::{Clock, Cluster, compose};
 use tokio::sync::{Mutex, MutexGuard};
 
+use super::forecast::Unfinished;
 use crate::accounts::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
@@ -73,6 +74,7 @@ pub(crate) struct Admin {
     pub(super) backups: Arc<dyn BackupControl>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) clock: Arc<dyn Clock>,
+    pub(super) forecasts: Arc<Unfinished>,
     /// Held from the look at what is in force to the answer, so that changes through this node
     /// come one after the other.
     turn: Arc<Mutex<()>>,
@@ -160,6 +162,7 @@ impl Admin {
             backups,
             accounts,
             clock,
+            forecasts: Arc::default(),
             turn: Arc::default(),
         }
     }

@@ -13,7 +13,8 @@ use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
 use super::settings::{self, Client};
 use super::{
-    backups, bans, books, drain, members, miners, payouts, reconcile, strays, tokens, users,
+    backups, bans, books, drain, forecast, members, miners, payouts, reconcile, strays, tokens,
+    users,
 };
 use crate::dto::PageBack;
 use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
@@ -26,8 +27,8 @@ use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::typed::shorten;
 
-/// Most bytes of a body; the largest useful one, two sets of settings, has below a kilobyte.
-pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024;
+/// Most bytes of a body; the largest useful one has two sets of settings with 200 addresses each.
+pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// Most changes that one page of a search looks at.
 const CHANGES_LOOKED_AT_MAX: usize = 5_000;
@@ -53,6 +54,7 @@ pub(crate) fn resources() -> Router<Admin> {
             paths::SETTINGS.path(),
             get(settings::show).post(settings::change),
         )
+        .route(paths::FORECAST.path(), post(forecast::forecast))
         .route(paths::EXPORT.path(), get(books::export_all))
         .route(paths::VERIFY.path(), get(books::verify_all))
         .route(paths::ACCOUNTS.path(), get(books::accounts))

@@ -12,6 +12,7 @@ use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::{Changed, SettingsInForce, SettingsRequest};
 use crate::dto::names::ChangeKind;
+use crate::dto::settings::incentives::spell_addresses;
 use crate::dto::settings::{ALL_SETTINGS, AdminSettings, is_newer};
 use crate::parameters::Asked;
 use crate::problem::{self, Problem};
@@ -67,9 +68,9 @@ pub(super) async fn change(
     let _turn = admin.turn().await?;
     admin.catch_up().await?;
     let At { index, value, .. } = admin.settings(None).await?;
-    let wanted = whole(request.settings, value.as_ref())?;
+    let wanted = whole(&admin, request.settings, value.as_ref())?;
     if let Some(believed) = request.replaces
-        && Some(whole(believed, value.as_ref())?) != value
+        && Some(whole(&admin, believed, value.as_ref())?) != value
     {
         let detail = "somebody else has changed the settings since they were looked at; \
                       nothing has changed: look again";
@@ -86,8 +87,15 @@ pub(super) async fn change(
 }
 
 /// What was sent as the ledger would hold it; what its sender does not know stays as it is.
-fn whole(sent: AdminSettings, in_force: Option<&Settings>) -> Answer<Settings> {
+pub(super) fn whole(
+    admin: &Admin,
+    sent: AdminSettings,
+    in_force: Option<&Settings>,
+) -> Answer<Settings> {
     let in_force = in_force.cloned().unwrap_or_default().into();
-    let whole = Settings::try_from(sent.keeping(&in_force));
+    let whole = Settings::try_from(sent.keeping(&in_force)).and_then(|mut settings| {
+        spell_addresses(&mut settings, |typed| admin.issuer.canonical_address(typed))?;
+        Ok(settings)
+    });
     whole.map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))
 }

@@ -1,6 +1,7 @@
 //! The pool's settings as they travel between a node and its operators: by key, so that a program passes
 //! on those that only a newer one knows. `table` says which there are.
 
+pub mod incentives;
 mod table;
 mod values;
 
@@ -41,7 +42,7 @@ pub struct SettingsError {
 }
 
 /// The keys and values of the configuration's `[settings]`, with `network` and `pool_address`; amounts
-/// are decimal text.
+/// and hashrates are decimal text.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AdminSettings(pub BTreeMap<String, Value>);
 
@@ -148,7 +149,9 @@ fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Valu
             .iter_mut()
             .flat_map(|(key, value)| amounts(key, value))
             .collect(),
-        _ if key.ends_with("_atomic") && !value.is_null() => vec![(key, value)],
+        Value::Array(rows) => rows.iter_mut().flat_map(|row| amounts(key, row)).collect(),
+        Value::Null => Vec::new(),
+        _ if key.ends_with("_atomic") || key == "hashrate_min" => vec![(key, value)],
         _ => Vec::new(),
     }
 }

@@ -28,6 +28,8 @@ pub(super) struct Right {
     pub(super) role: Role,
     /// What is posted; none where it is read.
     pub(super) body: Option<Describe>,
+    /// Whether it changes something, which takes a fresh proof.
+    pub(super) is_change: bool,
     pub(super) answer: Describe,
 }
 
@@ -52,6 +54,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
         read(&paths::USERS),
         read(&paths::USER),
         read(&paths::STRAY_BLOCKS),
+        ask(Owner, &paths::FORECAST),
         change(Support, &paths::PAUSE),
         change(Support, &paths::HOLD),
         change(Support, &paths::BAN),
@@ -84,9 +87,9 @@ pub(super) async fn judge(
     mut request: Request,
     next: Next,
 ) -> Result<Response, Problem> {
-    let is_change = !request.method().is_safe();
+    let is_posted = !request.method().is_safe();
     let is_asked =
-        |right: &&Right| right.path == path.as_str() && right.body.is_some() == is_change;
+        |right: &&Right| right.path == path.as_str() && right.body.is_some() == is_posted;
     let Some(right) = RIGHTS.iter().find(is_asked) else {
         let detail = "the panel does not do this: use the command line on a node";
         return Err(Problem::new(problem::FORBIDDEN, detail));
@@ -96,7 +99,7 @@ pub(super) async fn judge(
         let detail = format!("this takes the role {needed}; yours is {own}");
         return Err(Problem::new(problem::FORBIDDEN, detail));
     }
-    if is_change {
+    if right.is_change {
         caller.stepped_up()?;
     }
     let caller = Arc::new(caller);
@@ -113,6 +116,7 @@ fn show<T: ToSchema>(get: &Get<T>) -> Right {
         path: get.path().into(),
         role: Role::Viewer,
         body: None,
+        is_change: false,
         answer: named::<T>,
     }
 }
@@ -125,6 +129,20 @@ where
         path: get.path().into(),
         role: Role::Viewer,
         body: None,
+        is_change: false,
+        answer: at_index::<T>,
+    }
+}
+
+fn ask<B: ToSchema, T: ToSchema>(role: Role, post: &Post<B, At<T>>) -> Right
+where
+    At<T>: PartialSchema,
+{
+    Right {
+        path: post.path().into(),
+        role,
+        body: Some(named::<B>),
+        is_change: false,
         answer: at_index::<T>,
     }
 }
@@ -134,6 +152,7 @@ fn change<B: ToSchema, T: ToSchema>(role: Role, post: &Post<B, T>) -> Right {
         path: post.path().into(),
         role,
         body: Some(named::<B>),
+        is_change: true,
         answer: named::<T>,
     }
 }

@@ -50,7 +50,7 @@ async fn operator(
     let role = caller.record.role();
     let allowed = RIGHTS
         .iter()
-        .filter(|right| right.body.is_some() && right.role <= role);
+        .filter(|right| right.is_change && right.role <= role);
     Json(Operator {
         name: caller.name.clone(),
         role: role.into(),

@@ -326,7 +326,7 @@ async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_propos
             "unknown field",
         ),
         (json!([1]), "invalid"),
-        (json!({"author": "otto", "reason": "x".repeat(20_000)}), ""),
+        (json!({"author": "otto", "reason": "x".repeat(70_000)}), ""),
     ] {
         let answer = admin.refused("/admin/v1/payouts/pause", &body, 400).await?;
         assert_eq!(answer["code"], json!("bad_body"));

@@ -2,6 +2,7 @@
 
 mod changes;
 mod health;
+mod incentives;
 mod listener;
 mod rights;
 mod scene;

@@ -19,10 +19,11 @@ pub(crate) struct MoveArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// Account it comes from: deposits, reserve, fees_pplns, fees_solo, fees_pps, fees_fpps,
-    /// rounding or donations
+    /// rounding, donations or bonus
     #[arg(long, value_name = "ACCOUNT")]
     from: String,
-    /// Account it goes to: reserve, fees_pps, fees_fpps, donations, or mature for a miner's balance
+    /// Account it goes to: reserve, bonus, fees_pplns, fees_pps, fees_fpps, donations, or mature for a
+    /// miner's balance
     #[arg(long, value_name = "ACCOUNT")]
     to: String,
     /// Whose balance it goes to

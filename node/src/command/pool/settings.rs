@@ -2,7 +2,6 @@
 //! changes between two sets of them.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::io::{BufRead, IsTerminal, Write};
 use std::path::PathBuf;
 
@@ -13,6 +12,7 @@ use raftpool_api::{At, paths};
 use raftpool_ledger::command::Settings;
 use serde_json::{Value, json};
 
+use super::forecast;
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
 use crate::config::{Config, environment};
@@ -34,6 +34,9 @@ pub(crate) struct ApplyArgs {
     /// Do not ask
     #[arg(long)]
     yes: bool,
+    /// Show what would change and what the incentives would cost, and change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 pub(super) async fn show(args: &LookArgs) -> anyhow::Result<()> {
@@ -51,13 +54,23 @@ pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
     let present = in_force(client.get(paths::SETTINGS).await?.value)?;
-    let wanted = for_node(config.raw.ledger_settings()?.into(), &present)?;
+    let configured = config.raw.ledger_settings()?;
+    let has_incentives = configured.incentives.is_some();
+    let wanted = for_node(configured.into(), &present)?;
     let changes = difference(&present, &wanted);
+    print!("{changes}");
+    let are_new = wanted.0.get("incentives") != present.0.get("incentives");
+    if has_incentives && (are_new || args.dry_run) {
+        forecast::tell(&client, wanted.clone()).await?;
+    }
     if changes.is_empty() {
         println!("nothing to change: the settings of {file} are in force");
         return Ok(());
     }
-    print!("{changes}");
+    if args.dry_run {
+        println!("nothing was changed: this is a dry run");
+        return Ok(());
+    }
     if !args.yes && !is_confirmed()? {
         bail!("nothing was changed");
     }
@@ -115,34 +128,54 @@ fn settings_in_force(answer: At<SettingsInForce>) -> anyhow::Result<String> {
 
 /// The whole set, one key of the configuration file a line.
 pub(super) fn listing(settings: &AdminSettings) -> String {
-    let line = |(name, value): (&str, Value)| match (key(name), written(&value)) {
+    let line = |(name, value): (String, Value)| match (key(&name), written(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
         (key, None) if name == APPROVAL => {
             format!("# {key} is not set: no payout needs an approval\n")
         }
         (key, None) => format!("# {key} is not set\n"),
     };
-    settings.entries().into_iter().map(line).collect()
+    lines(settings).into_iter().map(line).collect()
 }
 
 /// What would change, line by line; empty when nothing would.
 pub(super) fn difference(present: &AdminSettings, wanted: &AdminSettings) -> String {
-    let present: BTreeMap<_, _> = present.entries().into_iter().collect();
+    let line = |sign: char, name: &str, value: &Value| {
+        let value = written(value).unwrap_or_else(|| NEVER.into());
+        format!("{sign} {} = {value}\n", key(name))
+    };
+    let mut present = BTreeMap::from_iter(lines(present));
     let mut text = String::new();
-    for (name, new) in wanted.entries() {
-        let old = present.get(name);
-        if old == Some(&new) {
-            continue;
+    for (name, new) in lines(wanted) {
+        let old = present.remove(&name);
+        if old.as_ref() != Some(&new) {
+            text.extend(old.map(|old| line('-', &name, &old)));
+            text.push_str(&line('+', &name, &new));
         }
-        let key = key(name);
-        let shown = |value: &Value| written(value).unwrap_or_else(|| NEVER.into());
-        // Writing to a string cannot fail.
-        if let Some(old) = old {
-            let _ = writeln!(text, "- {key} = {}", shown(old));
-        }
-        let _ = writeln!(text, "+ {key} = {}", shown(&new));
     }
+    text.extend(present.iter().map(|(name, gone)| line('-', name, gone)));
     text
+}
+
+/// Every value with its name; those of tables with dotted ones, so that each has a line.
+fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
+    let entries = settings.entries().into_iter();
+    entries
+        .flat_map(|(name, value)| dotted(name.into(), value))
+        .collect()
+}
+
+fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
+    let Value::Object(table) = value else {
+        return vec![(name, value)];
+    };
+    let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    let given = table.into_iter().filter(|(_, value)| !value.is_null());
+    let inner = given.flat_map(|(key, value)| match is_bare(&key) {
+        true => dotted(format!("{name}.{key}"), value),
+        false => dotted(format!("{name}.{}", json!(key)), value),
+    });
+    inner.collect()
 }
 
 /// A value as TOML; none for a limit that is not there.
@@ -236,7 +269,15 @@ mod tests {
 
     #[test]
     fn a_listing_is_read_back_as_the_same_settings() {
+        let manual = include_str!("../../../../docs/incentives-setup.md");
+        let rules = manual
+            .split("```")
+            .find_map(|part| part.strip_prefix("toml"));
+        let text = format!("{EXAMPLE}{}", rules.unwrap());
+        let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let settings = example(|settings| {
+            settings.incentives = config.raw.ledger_settings().unwrap().incentives;
+            assert!(settings.incentives.is_some());
             settings.solo_fee_bps = 7;
             settings.payout_threshold_atomic = 123_456_789;
         });

@@ -6,6 +6,7 @@ use raftpool_ledger::settings::{offer, offered};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::incentives::IncentivesSection;
 use super::values::Input::{self, Amount, AmountOrNone, Fixed, Number, OneOf, SomeOf, Switch};
 use super::values::{Choice, SettingField, several};
 
@@ -119,6 +120,10 @@ settings! {
         /// Below it new work of PPS and FPPS is booked under PPLNS, in atomic units.
         reserve_floor_atomic: u64 = 0,
             Amount, "Floor (XEL)", "Below it, new work is booked under PPLNS.";
+    }
+    "Incentives" {
+        /// What is given back of the fees: rebates, commissions for referrals, a bonus. Nothing by default.
+        incentives: IncentivesSection = IncentivesSection::default(), Input::Incentives, "Incentives";
     }
     "Accounts" {
         /// Who may make an account: "open" (everybody), "approved" (everybody, and an operator lets each

@@ -30,6 +30,7 @@ pub(super) enum Input {
     Switch(&'static [(&'static str, &'static str)]),
     OneOf(&'static [(&'static str, &'static str)]),
     SomeOf(&'static [(&'static str, &'static str)]),
+    Incentives,
     Fixed,
 }
 

@@ -1,0 +1,67 @@
+//! What incentives would have cost. Reading every miner of a large pool takes longer than a request may,
+//! so each request reads a part, and the next one for the same settings goes on there. Nothing is read
+//! for somebody who has gone.
+
+use axum::extract::State;
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::incentives::{Forecast, day_of};
+use raftpool_ledger::settings::check_settings;
+use tokio::sync::Mutex;
+
+use super::body::{Answer, Given, of_body};
+use super::changes::Admin;
+use super::settings::whole;
+use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
+use crate::problem::{self, Problem};
+use crate::reading::At;
+
+const STEPS_PER_REQUEST: usize = 16;
+/// Most forecasts that wait for their next request; the oldest is dropped, and would begin anew.
+const UNFINISHED_MAX: usize = 16;
+
+/// The settings, and the day on which they are asked about.
+type Question = (Settings, u64);
+
+/// Forecasts between two requests, newest first.
+#[derive(Default)]
+pub(super) struct Unfinished(Mutex<Vec<(Question, Forecast)>>);
+
+/// `POST /admin/v1/settings/forecast`
+pub(super) async fn forecast(
+    State(admin): State<Admin>,
+    body: Given<ForecastRequest>,
+) -> Answer<At<ForecastAnswer>> {
+    let in_force = admin.settings(None).await?.value;
+    let settings = whole(&admin, of_body(body)?.settings, in_force.as_ref())?;
+    check_settings(&settings).map_err(|why| Problem::new(problem::REFUSED, why.to_string()))?;
+    let now_ms = admin.now_ms();
+    let fresh = Forecast::new(&settings, now_ms);
+    let question = (settings, day_of(now_ms));
+    let mut forecast = admin.forecasts.take(&question).await.unwrap_or(fresh);
+    let read = admin.reader.read(None, move |view| {
+        let cost = (0..STEPS_PER_REQUEST).find_map(|_| forecast.step(view).transpose());
+        Ok((cost.transpose()?, forecast))
+    });
+    let read = read.await?;
+    if let (None, forecast) = &read.value {
+        admin.forecasts.keep(question, forecast.clone()).await;
+    }
+    Ok(read.map(|(cost, forecast)| ForecastAnswer {
+        cost: cost.map(Into::into),
+        miners_read: forecast.miners_read(),
+    }))
+}
+
+impl Unfinished {
+    async fn take(&self, question: &Question) -> Option<Forecast> {
+        let mut all = self.0.lock().await;
+        let place = all.iter().position(|(asked, _)| asked == question)?;
+        Some(all.remove(place).1)
+    }
+
+    async fn keep(&self, question: Question, forecast: Forecast) {
+        let mut all = self.0.lock().await;
+        all.insert(0, (question, forecast));
+        all.truncate(UNFINISHED_MAX);
+    }
+}

@@ -1,0 +1,68 @@
+//! What `raftpool pool apply` says of the cost of incentives.
+
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::settings::AdminSettings;
+use raftpool_api::dto::settings::incentives::{ForecastRequest, IncentivesCost};
+use raftpool_api::paths;
+
+use crate::admin_client::AdminClient;
+use crate::amount::xel;
+
+pub(super) async fn tell(client: &AdminClient, settings: AdminSettings) -> anyhow::Result<()> {
+    println!("\nWhat these incentives would have cost in the last 30 whole days, estimated:");
+    let request = ForecastRequest { settings };
+    loop {
+        if let Some(cost) = client.post(paths::FORECAST, &request).await?.value.cost {
+            println!("{}", cost_listing(&cost));
+            return Ok(());
+        }
+    }
+}
+
+fn cost_listing(cost: &IncentivesCost) -> String {
+    if cost.fees_atomic.0 == 0 {
+        return "  nothing: the pool took no fees in them\n".into();
+    }
+    let line = |(name, amount, note): (&str, Decimal, &str)| {
+        let bps = amount.0 * 10_000 / cost.fees_atomic.0;
+        let (amount, whole, hundredths) = (xel(amount), bps / 100, bps % 100);
+        format!("  {name:<12} {amount:>18} XEL {whole:>3}.{hundredths:02} %{note}\n")
+    };
+    let miners = format!(
+        "{} of {} miners would have had a rebate",
+        cost.miners_with_rebate, cost.miners
+    );
+    let lines = [
+        ("fees", cost.fees_atomic, ""),
+        ("rebates", cost.rebates_atomic, ""),
+        ("commissions", cost.commissions_atomic, ""),
+        ("into the pot", cost.pot_atomic, ""),
+        ("together", cost.total_atomic, ""),
+        (
+            "at most",
+            cost.at_most_atomic,
+            "  if all had the best rebate and a referrer",
+        ),
+    ];
+    format!("{}  {miners}\n", lines.map(line).concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_cost_is_listed_as_the_manual_shows_it() {
+        let cost = json!({
+            "fees_atomic": "120000000000", "rebates_atomic": "15000000000",
+            "commissions_atomic": "600000000", "pot_atomic": "5250000000",
+            "total_atomic": "20850000000", "at_most_atomic": "69000000000",
+            "miners": 410, "miners_with_rebate": 37,
+        });
+        let text = cost_listing(&serde_json::from_value(cost).unwrap());
+        let manual = include_str!("../../../../docs/incentives-setup.md");
+        assert!(manual.contains(&format!("estimated:\n{text}```")), "{text}");
+    }
+}
