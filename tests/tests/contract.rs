@@ -25,6 +25,12 @@ const CASES: u64 = 12;
 const SETTINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/schemathesis.toml");
 /// The name of the cookie over plain HTTP.
 const PLAIN_COOKIE: &str = "raftpool";
+/// One of each, so that answers have them.
+const INCENTIVES: &str = "[settings.incentives]
+referral_bps = 1000
+tiers = [{ days_min = 60, rebate_bps = 500 }]
+bonus = { fee_part_bps = 1000 }
+";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()> {
@@ -95,7 +101,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
 fn options() -> PoolOptions {
     PoolOptions {
         has_accounts: true,
-        sections: "[notices]\nwebhooks = false\n".into(),
+        sections: format!("[notices]\nwebhooks = false\n{INCENTIVES}"),
         ..hashing_options()
     }
 }
@@ -112,6 +118,8 @@ impl Account {
         let mut visitor = Visitor::register(api, "miner").await?;
         let path = format!("/addresses/{address}");
         visitor.send("PUT", &path, Value::Null).await?.expect(204)?;
+        let made = visitor.send("PUT", "/referrer", json!({"payee": address}));
+        made.await?.expect(200)?;
         let group = json!({"name": "hall", "prefixes": [{"text": "fi"}]});
         let group = visitor.send("POST", "/groups", group).await?.expect(201)?;
         let made = visitor.send("POST", "/tokens", json!({"label": "contract"}));
