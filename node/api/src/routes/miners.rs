@@ -53,15 +53,40 @@ pub(crate) async fn miners(State(app): State<App>, asked: Asked<ByName>) -> Answ
     app.reader
         .read(asked.min_index, move |view| {
             let window_score = view.totals()?.window_score;
-            let miners = view.miners(after.as_deref(), limit + 1)?;
-            let row = |miner: view::Miner| {
-                let is_shown = !view.is_hidden(&miner.address)?;
-                Ok(is_shown.then(|| Miner::new(miner, window_score)))
-            };
+            let after = after.as_deref().map(str::to_owned);
+            let (shown, cut_after) = shown_miners(view, after, limit + 1)?;
             let address = |miner: &view::Miner| miner.address.clone();
-            Page::some(miners, limit, address, row)
+            let mut page = Page::new(shown, limit, address, |row| Miner::new(row, window_score));
+            page.next_after = page.next_after.or(cut_after);
+            Ok(page)
         })
         .await
+}
+
+/// So many miners that are not hidden, and where the look was cut short, if it was. Hidden ones are
+/// passed over here, because a page that ended with one would name it as where to go on.
+fn shown_miners(
+    view: &LedgerView<'_>,
+    mut after: Option<String>,
+    wanted: usize,
+) -> Result<(Vec<view::Miner>, Option<String>), StateError> {
+    const LOOKED_AT_MAX: usize = 10_000;
+    let mut shown = Vec::new();
+    for _ in 0..LOOKED_AT_MAX / wanted {
+        let found = view.miners(after.as_deref(), wanted)?;
+        let is_last = found.len() < wanted;
+        after = found.last().map(|miner| miner.address.clone());
+        for miner in found {
+            if !view.is_hidden(&miner.address)? {
+                shown.push(miner);
+            }
+        }
+        if is_last || shown.len() >= wanted {
+            return Ok((shown, None));
+        }
+    }
+    let cut_after = shown.last().map(|miner| miner.address.clone()).or(after);
+    Ok((shown, cut_after))
 }
 
 /// One miner: money, counts, terms, and sums over its workers.

@@ -222,7 +222,7 @@ async fn whoever_wants_to_be_hidden_is_in_no_list() -> anyhow::Result<()> {
     assert_eq!(blocks["items"][0]["miner"], Value::Null);
     assert_eq!(blocks["items"][0]["worker"], Value::Null);
     assert_eq!(blocks["items"][0]["is_finder_hidden"], true);
-    for list in ["miners", "miners/top?by=window", "blocks"] {
+    for list in ["miners", "miners?limit=1", "miners/top?by=window", "blocks"] {
         let text = pool.get(&format!("/api/v1/{list}")).await?.text().await?;
         assert!(!text.contains(ALICE), "{list}: {text}");
         assert!(list == "blocks" || text.contains(BOB), "{list}: {text}");
