@@ -1,6 +1,9 @@
 //! From the previous release to this one while miners work: nodes of both programs beside each other,
 //! the way back, and what may be used only when no node is old any more.
 
+#[path = "upgrade/incentives.rs"]
+mod incentives;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -125,16 +128,7 @@ impl Scene {
         pool.network
             .control("auto_mine", json!({"every_ms": null}))
             .await?;
-        wait::until("all nodes have the same books", DEADLINE, || async {
-            let mut books = Vec::new();
-            for member in pool.members() {
-                books.push(member.process.tell(&["ledger", "verify"], &[])?);
-            }
-            ensure!(books.iter().all(|each| *each == books[0]), "{books:?}");
-            holds(&books[0], "every invariant holds")?;
-            Ok(Some(()))
-        })
-        .await?;
+        pool.wait_same_books().await?;
         for member in pool.members() {
             ensure!(
                 member.process.stop().await,

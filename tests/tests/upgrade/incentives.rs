@@ -1,0 +1,166 @@
+//! Rebates and bonuses in a pool that the previous release has founded and kept the books of.
+
+use anyhow::{Context, Result, ensure};
+use raftpool::system::now_ms;
+use raftpool_ledger::cluster::ProposeError;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BonusPeriod, CreditMiners};
+use raftpool_ledger::incentives::{Period, day_of};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
+use raftpool_tests::command::holds;
+use raftpool_tests::credits::{Writer, noon_ms};
+use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
+use raftpool_tests::story::atomic;
+use raftpool_tests::upgrade::{is_previous_out_of_reach, previous_program};
+use raftpool_tests::wait;
+use serde_json::json;
+
+use super::run_with;
+
+const SETTINGS: &str = r#"schemes = ["pplns", "pps"]
+incentives.tiers = [{ days_min = 1, rebate_bps = 1000 }, { hashrate_min = 10, rebate_bps = 5000 }]
+incentives.bonus = { period = "week", days_min = 1 }"#;
+const TO_POT: [&str; 4] = [
+    "--from=deposits",
+    "--to=bonus",
+    "--amount=1000",
+    "--reason=test",
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_work() -> Result<()> {
+    if is_previous_out_of_reach()? {
+        return Ok(());
+    }
+    let pool = ClusterPool::start(ClusterOptions {
+        pool: PoolOptions {
+            payout_threshold_atomic: 1_000_000_000,
+            ..PoolOptions::default()
+        },
+        program: Some(previous_program()?),
+        has_clock_file: true,
+        is_plain: true,
+        ..ClusterOptions::default()
+    })
+    .await?;
+    story(&pool).await.inspect_err(|_| pool.keep_files())
+}
+
+async fn story(pool: &ClusterPool) -> Result<()> {
+    let (first, second, last) = (pool.member(1)?, pool.member(2)?, pool.member(3)?);
+    // Ten hashes per second over 30 days.
+    work(&first, MINERS[0], "d=25920000").await?;
+    // Of the next week, so that this work has no part in the bonus.
+    let sunday = Period::around(BonusPeriod::Week, day_of(now_ms()) + 7).last_day;
+    for (member, leader) in [(&first, "3"), (&second, "2")] {
+        run_with(pool, member, &executable()?).await?;
+        pool.insist(&["transfer"], &[leader]).await?;
+        are_refused(member)?;
+        pool.wait_same_books().await?;
+    }
+    first
+        .stand_in(async |cluster| {
+            let (writer, step) = (Writer::new(cluster, 0), Body::CreditMiners(CreditMiners {}));
+            let refusal = writer.propose(step).await.err().context("it was applied")?;
+            ensure!(matches!(
+                refusal.downcast_ref(),
+                Some(ProposeError::NotAccepted(_))
+            ));
+            holds(&refusal.to_string(), "finaliz")
+        })
+        .await?;
+
+    // Midnights and a week's end pass for a leader that knows of runs, beside a node that does not.
+    pool.insist(&["transfer"], &["2"]).await?;
+    pass_to(pool, sunday).await?;
+    let looks = || {
+        second
+            .process
+            .metric("raftpool_payout_steps_total{reconciler=\"credits\"}")
+    };
+    let before = looks().await?;
+    let has_looked = || async { Ok((looks().await? > before + 1.0).then_some(())) };
+    wait::until("the leader has looked for a run", DEADLINE, has_looked).await?;
+    let metrics = second.process.metrics().await?;
+    holds(&metrics, "raftpool_payout_credit_step_seconds_count 0")?;
+    ensure!(!metrics.contains("step=\"credit_miners\""), "it has tried");
+    pool.wait_same_books().await?;
+    run_with(pool, &last, &executable()?).await?;
+    are_refused(&last)?;
+
+    pool.insist(&["finalize"], &[]).await?;
+    pool.wait_same_books().await?;
+    are_credited(pool, sunday).await
+}
+
+/// Both miners do the same work on the Sunday, and only the first one's earlier work reaches the tier.
+async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
+    let last = pool.member(3)?;
+    let node = &last.process;
+    node.tell(&["pool", "apply"], &["--yes"])?;
+    node.tell(&["pool", "move"], &TO_POT)?;
+    let reserve = [
+        "--from=deposits",
+        "--to=reserve",
+        "--amount=20000000000",
+        "--reason=test",
+    ];
+    node.tell(&["pool", "move"], &reserve)?;
+    let mut earned = Vec::new();
+    for miner in MINERS {
+        work(&last, miner, "scheme=pps,d=1000000").await?;
+        earned.push(earned_by(&last, miner).await?);
+    }
+    pass_to(pool, sunday + 1).await?;
+    let bonus = format!("/api/v1/bonuses/{sunday}");
+    wait::until("the bonus is paid", DEADLINE, || node.api_if_found(&bonus)).await?;
+    pool.wait_same_books().await?;
+    for ((miner, before), percent) in MINERS.into_iter().zip(earned).zip([50, 10]) {
+        let credits = node.api(&format!("/api/v1/miners/{miner}/credits")).await?;
+        let credit = &credits["items"][0];
+        ensure!(
+            credit["day"] == sunday && credits["items"][1].is_null(),
+            "{credits}"
+        );
+        let rebate = atomic(&credit["fee_atomic"]).context("no fee")? * percent / 100;
+        let gain = earned_by(&last, miner).await? - before;
+        ensure!(rebate > 0 && gain == rebate + 500, "{gain} by {credit}");
+    }
+    Ok(())
+}
+
+/// The settings stay in the node's file.
+fn are_refused(member: &Member) -> Result<()> {
+    let refused = member.process.apply(SETTINGS).err();
+    holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
+    holds(
+        &member.process.refusal(&["pool", "move"], &TO_POT)?,
+        "finaliz",
+    )
+}
+
+async fn pass_to(pool: &ClusterPool, day: u64) -> Result<()> {
+    pool.set_clock(noon_ms(day))?;
+    // Or every node's template would be days old.
+    let block = pool.network.control("produce_blocks", json!({"count": 1}));
+    block.await.map(drop)
+}
+
+/// One accepted share.
+async fn work(member: &Member, address: &str, password: &str) -> Result<()> {
+    let node = member.process.stratum().context("it serves no miners")?;
+    let mut miner = ScriptedMiner::connect(node, address, "rig", password).await?;
+    miner.submit_fresh(1).await?;
+    miner.read_answers().await?;
+    ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
+    Ok(())
+}
+
+async fn earned_by(member: &Member, address: &str) -> Result<u128> {
+    let miner = member
+        .process
+        .api(&format!("/api/v1/miners/{address}"))
+        .await?;
+    atomic(&miner["earned_atomic"]).with_context(|| miner.to_string())
+}
