@@ -5,22 +5,17 @@ import { useState } from "react";
 import { useRead } from "@/api/panel";
 import { settings as words } from "@/lib/messages/panel";
 import { Button } from "@/ui/button";
-import { SelectField, TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { ChangeButton, useMay } from "./change";
-import { Fact, Options } from "./parts";
-import {
-  differing,
-  edited,
-  FIELDS,
-  KEYS,
-  type Key,
-  type PoolSettings,
-  shown,
-  type Typed,
-} from "./setting-fields";
+import { ChangeButton, useMay, useOperator } from "./change";
+import { draftOf, isOn, type RulesDraft, ruleLines, rulesOf } from "./incentive-fields";
+import { Cost, IncentivesEditor } from "./incentives";
+import { Fact } from "./parts";
+import { edited, type Field, type PoolSettings, shown, type Typed } from "./setting-fields";
+import { Inputs } from "./setting-inputs";
 import { Table } from "./table";
+
+const useFields = () => useOperator().setting_fields;
 
 export function Settings() {
   return (
@@ -39,84 +34,80 @@ export function Difference({ before, after }: { before: PoolSettings; after: Poo
   return (
     <div className="-mx-5">
       <Table
-        rows={differing(before, after)}
+        rows={differing(useFields(), before, after)}
         empty={words.changed(0)}
-        keyOf={String}
+        keyOf={(row) => row.name}
         columns={[
-          { name: words.setting, cell: (key) => words.names[key] },
-          {
-            name: words.before,
-            cell: (key) => <span className="text-muted">{shown(before, key)}</span>,
-          },
-          {
-            name: words.after,
-            cell: (key) => <b className="font-semibold">{shown(after, key)}</b>,
-          },
+          { name: words.setting, cell: (row) => row.name },
+          { name: words.before, cell: (row) => <span className="text-muted">{row.was}</span> },
+          { name: words.after, cell: (row) => <b className="font-semibold">{row.is}</b> },
         ]}
       />
     </div>
   );
 }
 
-export function Values({ settings, keys = KEYS }: { settings: PoolSettings; keys?: Key[] }) {
+export function Values({ settings, fields }: { settings: PoolSettings; fields?: Field[] }) {
+  const all = useFields();
   return (
-    <dl>
-      {keys.map((key) => (
-        <Fact key={key} name={words.names[key]}>
-          {shown(settings, key)}
+    <dl className="[overflow-wrap:anywhere]">
+      {linesOf(fields ?? all, settings).map(([name, text]) => (
+        <Fact key={name} name={name}>
+          {text}
         </Fact>
       ))}
     </dl>
   );
 }
 
-type Draft = { before: PoolSettings; typed: Typed };
+type Draft = { before: PoolSettings; typed: Typed; incentives?: RulesDraft };
 
 function Editor({ inForce }: { inForce: PoolSettings }) {
   const mayChange = useMay("/settings");
-  const [draft, setDraft] = useState<Draft | null>(null);
-  const { before, typed }: Draft = draft ?? { before: inForce, typed: {} };
-  const { errors } = edited(before, typed);
+  const all = useFields();
+  const [begun, setDraft] = useState<Draft | null>(null);
+  const draft: Draft = begun ?? { before: inForce, typed: {} };
+  const { errors } = edited(all, draft.before, draft.typed);
+  const content = (fields: Field[]) => {
+    const kind = fields[0]?.input.kind;
+    if (!mayChange || kind === "fixed") return <Values settings={inForce} fields={fields} />;
+    return kind === "incentives" ? (
+      <IncentivesEditor
+        draft={draft.incentives ?? draftOf(draft.before)}
+        onChange={(incentives) => setDraft({ ...draft, incentives })}
+      />
+    ) : (
+      <Inputs
+        {...draft}
+        fields={fields}
+        errors={errors}
+        onChange={(typed) => setDraft({ ...draft, typed })}
+      />
+    );
+  };
   return (
     <>
-      {Object.entries(words.groups).map(([group, title]) => {
-        const keys = KEYS.filter((key) => FIELDS[key].group === group);
-        return (
-          <Panel key={group} title={title}>
-            {mayChange && group !== "fixed" ? (
-              <div className="grid gap-4 sm:grid-cols-2 md:grid-cols-3">
-                {keys.map((key) => (
-                  <Field
-                    key={key}
-                    name={key}
-                    text={typed[key] ?? FIELDS[key].text(before[key])}
-                    error={errors[key]}
-                    onChange={(text) => setDraft({ before, typed: { ...typed, [key]: text } })}
-                  />
-                ))}
-              </div>
-            ) : (
-              <Values settings={inForce} keys={keys} />
-            )}
-          </Panel>
-        );
-      })}
-      {draft && <Review {...draft} inForce={inForce} onEnd={() => setDraft(null)} />}
+      {[...new Set(all.map((field) => field.group))].map((group) => (
+        <Panel key={group} title={group}>
+          {content(all.filter((field) => field.group === group))}
+        </Panel>
+      ))}
+      {begun && <Review {...draft} inForce={inForce} onEnd={() => setDraft(null)} />}
     </>
   );
 }
 
 function Review({
-  before,
-  typed,
   inForce,
   onEnd,
+  ...draft
 }: Draft & { inForce: PoolSettings; onEnd: () => void }) {
-  const { after, errors } = edited(before, typed);
-  const changes = differing(before, after).length;
+  const fields = useFields();
+  const { before } = draft;
+  const { after, isWrong } = outcome(fields, draft);
+  const changes = differing(fields, before, after).length;
   const obstacle =
-    (differing(before, inForce).length > 0 && words.overtaken) ||
-    (Object.keys(errors).length > 0 && words.mend);
+    (differing(fields, before, inForce).length > 0 && words.overtaken) || (isWrong && words.mend);
   return (
     <div className="panel sticky bottom-3 flex items-center gap-2 border-line-strong px-4 py-2.5 shadow-lg">
       <p className="mr-auto font-medium">{obstacle || words.changed(changes)}</p>
@@ -128,63 +119,37 @@ function Review({
           path="/settings"
           {...words.review}
           kind="primary"
+          wide
           body={() => ({ settings: after, replaces: before })}
           onDone={onEnd}
         >
           <Difference before={before} after={after} />
+          {draft.incentives && isOn(after) && <Cost settings={after} />}
         </ChangeButton>
       )}
     </div>
   );
 }
 
-function Field({
-  name,
-  text,
-  error,
-  onChange,
-}: {
-  name: Key;
-  text: string;
-  error: string | undefined;
-  onChange: (text: string) => void;
-}) {
-  const { choices } = FIELDS[name];
-  const label = words.names[name];
-  if (!choices)
-    return (
-      <TextField
-        label={label}
-        hint={words.hints[name]}
-        error={error}
-        inputMode="decimal"
-        value={text}
-        onChange={(event) => onChange(event.target.value)}
-      />
-    );
-  if (name !== "schemes")
-    return (
-      <SelectField label={label} value={text} onChange={(event) => onChange(event.target.value)}>
-        <Options names={choices} />
-      </SelectField>
-    );
-  const chosen = text.split(",");
-  const toggled = (value: string) =>
-    chosen.includes(value) ? chosen.filter((other) => other !== value) : [...chosen, value];
-  return (
-    <fieldset className="flex flex-wrap gap-x-4">
-      <legend className="mb-1 text-sm font-medium">{label}</legend>
-      {Object.entries(choices).map(([value, title]) => (
-        <label key={value} className="flex min-h-10 items-center gap-1.5">
-          <input
-            type="checkbox"
-            className="size-4 accent-accent"
-            checked={chosen.includes(value)}
-            onChange={() => onChange(toggled(value).join())}
-          />
-          {title}
-        </label>
-      ))}
-    </fieldset>
+function outcome(fields: Field[], { before, typed, incentives }: Draft) {
+  const { after, errors } = edited(fields, before, typed);
+  const read = incentives && rulesOf(incentives);
+  if (read) after.incentives = read.rules;
+  return { after, isWrong: read?.isWrong || Object.keys(errors).length > 0 };
+}
+
+function linesOf(fields: Field[], settings: PoolSettings): [name: string, text: string][] {
+  return fields.flatMap((field): [string, string][] =>
+    field.input.kind === "incentives"
+      ? ruleLines(settings)
+      : [[field.label, shown(field, settings)]],
   );
+}
+
+function differing(fields: Field[], before: PoolSettings, after: PoolSettings) {
+  const was = new Map(linesOf(fields, before));
+  const is = new Map(linesOf(fields, after));
+  return [...new Set([...is.keys(), ...was.keys()])]
+    .map((name) => ({ name, was: was.get(name) ?? words.unset, is: is.get(name) ?? words.unset }))
+    .filter((row) => row.was !== row.is);
 }

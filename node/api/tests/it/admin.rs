@@ -263,7 +263,7 @@ async fn settings_the_ledger_does_not_take_are_refused_in_its_words() -> anyhow:
             "schemes",
             json!(["prop"]),
             400,
-            "schemes: scheme \"prop\" is unknown; known are pplns, pps, fpps and solo",
+            "schemes: \"prop\" is unknown; known are pplns, pps, fpps and solo",
         ),
         (
             "payout_threshold_atomic",
@@ -326,7 +326,7 @@ async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_propos
             "unknown field",
         ),
         (json!([1]), "invalid"),
-        (json!({"author": "otto", "reason": "x".repeat(20_000)}), ""),
+        (json!({"author": "otto", "reason": "x".repeat(70_000)}), ""),
     ] {
         let answer = admin.refused("/admin/v1/payouts/pause", &body, 400).await?;
         assert_eq!(answer["code"], json!("bad_body"));

@@ -2,7 +2,6 @@
 //! changes between two sets of them.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::io::{BufRead, IsTerminal, Write};
 use std::path::PathBuf;
 
@@ -10,8 +9,10 @@ use anyhow::{Context, bail};
 use clap::Args;
 use raftpool_api::dto::admin::{AdminSettings, SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
-use serde_json::json;
+use raftpool_ledger::command::Settings;
+use serde_json::{Value, json};
 
+use super::forecast;
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
 use crate::config::{Config, environment};
@@ -33,6 +34,9 @@ pub(crate) struct ApplyArgs {
     /// Do not ask
     #[arg(long)]
     yes: bool,
+    /// Show what would change and what the incentives would cost, and change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 pub(super) async fn show(args: &LookArgs) -> anyhow::Result<()> {
@@ -49,16 +53,24 @@ pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let mut wanted = AdminSettings::from(config.raw.settings.to_ledger(&config.raw)?);
     let present = in_force(client.get(paths::SETTINGS).await?.value)?;
-    // What only a newer node knows stays as it is.
-    wanted.unknown.clone_from(&present.unknown);
+    let configured = config.raw.ledger_settings()?;
+    let has_incentives = configured.incentives.is_some();
+    let wanted = for_node(configured.into(), &present)?;
     let changes = difference(&present, &wanted);
+    print!("{changes}");
+    let are_new = wanted.0.get("incentives") != present.0.get("incentives");
+    if has_incentives && (are_new || args.dry_run) {
+        forecast::tell(&client, wanted.clone()).await?;
+    }
     if changes.is_empty() {
         println!("nothing to change: the settings of {file} are in force");
         return Ok(());
     }
-    print!("{changes}");
+    if args.dry_run {
+        println!("nothing was changed: this is a dry run");
+        return Ok(());
+    }
     if !args.yes && !is_confirmed()? {
         bail!("nothing was changed");
     }
@@ -74,6 +86,16 @@ pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
         changed.index
     );
     Ok(())
+}
+
+/// Settings for a node that may be of another version: what only it knows stays as it is.
+fn for_node(mut wanted: AdminSettings, present: &AdminSettings) -> anyhow::Result<AdminSettings> {
+    for (name, unset) in AdminSettings::from(Settings::default()).0 {
+        if !present.0.contains_key(&name) && wanted.0.remove(&name) != Some(unset) {
+            bail!("the node does not know settings.{name}: upgrade it first");
+        }
+    }
+    Ok(wanted.keeping(present))
 }
 
 fn in_force(answer: SettingsInForce) -> anyhow::Result<AdminSettings> {
@@ -106,34 +128,60 @@ fn settings_in_force(answer: At<SettingsInForce>) -> anyhow::Result<String> {
 
 /// The whole set, one key of the configuration file a line.
 pub(super) fn listing(settings: &AdminSettings) -> String {
-    let line = |(name, value): (&str, Option<String>)| match (key(name), value) {
+    let line = |(name, value): (String, Value)| match (key(&name), written(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
         (key, None) if name == APPROVAL => {
             format!("# {key} is not set: no payout needs an approval\n")
         }
         (key, None) => format!("# {key} is not set\n"),
     };
-    settings.entries().into_iter().map(line).collect()
+    lines(settings).into_iter().map(line).collect()
 }
 
 /// What would change, line by line; empty when nothing would.
 pub(super) fn difference(present: &AdminSettings, wanted: &AdminSettings) -> String {
-    let present: BTreeMap<_, _> = present.entries().into_iter().collect();
+    let line = |sign: char, name: &str, value: &Value| {
+        let value = written(value).unwrap_or_else(|| NEVER.into());
+        format!("{sign} {} = {value}\n", key(name))
+    };
+    let mut present = BTreeMap::from_iter(lines(present));
     let mut text = String::new();
-    for (name, new) in wanted.entries() {
-        let old = present.get(name);
-        if old == Some(&new) {
-            continue;
+    for (name, new) in lines(wanted) {
+        let old = present.remove(&name);
+        if old.as_ref() != Some(&new) {
+            text.extend(old.map(|old| line('-', &name, &old)));
+            text.push_str(&line('+', &name, &new));
         }
-        let key = key(name);
-        let shown = |value: &Option<String>| value.clone().unwrap_or_else(|| NEVER.into());
-        // Writing to a string cannot fail.
-        if let Some(old) = old {
-            let _ = writeln!(text, "- {key} = {}", shown(old));
-        }
-        let _ = writeln!(text, "+ {key} = {}", shown(&new));
     }
+    text.extend(present.iter().map(|(name, gone)| line('-', name, gone)));
     text
+}
+
+/// Every value with its name; those of tables with dotted ones, so that each has a line.
+fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
+    let entries = settings.entries().into_iter();
+    entries
+        .flat_map(|(name, value)| dotted(name.into(), value))
+        .collect()
+}
+
+fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
+    let Value::Object(table) = value else {
+        return vec![(name, value)];
+    };
+    let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    let given = table.into_iter().filter(|(_, value)| !value.is_null());
+    let inner = given.flat_map(|(key, value)| match is_bare(&key) {
+        true => dotted(format!("{name}.{key}"), value),
+        false => dotted(format!("{name}.{}", json!(key)), value),
+    });
+    inner.collect()
+}
+
+/// A value as TOML; none for a limit that is not there.
+fn written(value: &Value) -> Option<String> {
+    let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
+    (!value.is_null()).then_some(text)
 }
 
 /// Where the configuration file has a setting.
@@ -152,12 +200,11 @@ mod tests {
     use super::*;
     use crate::config::{Config, EXAMPLE};
 
-    fn example(change: impl FnOnce(&mut AdminSettings)) -> AdminSettings {
+    fn example(change: impl FnOnce(&mut Settings)) -> AdminSettings {
         let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
-        let settings = config.raw.settings.to_ledger(&config.raw).unwrap();
-        let mut settings = AdminSettings::from(settings);
+        let mut settings = config.raw.ledger_settings().unwrap();
         change(&mut settings);
-        settings
+        settings.into()
     }
 
     #[test]
@@ -207,7 +254,7 @@ mod tests {
             example(|_| {}),
             example(|settings| {
                 settings.pplns_fee_bps = 250;
-                settings.schemes = vec!["pplns".into()];
+                settings.solo_offered = false;
             }),
         );
         assert_eq!(difference(&present, &present), "");
@@ -222,14 +269,22 @@ mod tests {
 
     #[test]
     fn a_listing_is_read_back_as_the_same_settings() {
+        let manual = include_str!("../../../../docs/incentives-setup.md");
+        let rules = manual
+            .split("```")
+            .find_map(|part| part.strip_prefix("toml"));
+        let text = format!("{EXAMPLE}{}", rules.unwrap());
+        let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let settings = example(|settings| {
+            settings.incentives = config.raw.ledger_settings().unwrap().incentives;
+            assert!(settings.incentives.is_some());
             settings.solo_fee_bps = 7;
-            settings.payout_threshold_atomic = 123_456_789_u64.into();
+            settings.payout_threshold_atomic = 123_456_789;
         });
         let rest = "node.data_directory = \"data\"\ndaemon.urls = [\"http://127.0.0.1:8080\"]\n";
         let text = listing(&settings) + rest;
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
-        let read = config.raw.settings.to_ledger(&config.raw).unwrap();
+        let read = config.raw.ledger_settings().unwrap();
         assert_eq!(AdminSettings::from(read), settings);
     }
 }
