@@ -20,6 +20,9 @@ use crate::version::FinalizedVersion;
 use crate::version::known::COMMAND_FORMAT;
 use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 
+/// Room for a key and its record in what is digested.
+const CHANGE_BYTES_USUAL: usize = 256;
+
 /// A command in the format of this program.
 pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Command {
     Command {
@@ -105,13 +108,14 @@ fn tidied(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, S
 
 /// The next running digest: over the previous one, the head and the changes in key order.
 fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&head.digest);
-    hasher.update(&head.index.to_be_bytes());
-    hasher.update(&head.time_ms.to_be_bytes());
+    // In one piece, because only then does BLAKE3 work on several chunks at once.
+    let mut input = Vec::with_capacity((1 + changes.len()) * CHANGE_BYTES_USUAL);
+    input.extend_from_slice(&head.digest);
+    input.extend_from_slice(&head.index.to_be_bytes());
+    input.extend_from_slice(&head.time_ms.to_be_bytes());
     let mut part = |bytes: &[u8]| {
-        hasher.update(&(bytes.len() as u64).to_be_bytes());
-        hasher.update(bytes);
+        input.extend_from_slice(&(bytes.len() as u64).to_be_bytes());
+        input.extend_from_slice(bytes);
     };
     for (key, change) in changes {
         part(key);
@@ -124,7 +128,7 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
             None => part(&[0]),
         }
     }
-    hasher.finalize().as_bytes().to_vec()
+    blake3::hash(&input).as_bytes().to_vec()
 }
 
 /// Trying commands out. Every method fails only when the state cannot be read.
