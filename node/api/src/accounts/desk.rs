@@ -11,6 +11,7 @@ use raftpool_ledger::{Clock, Cluster, Rejection, StateError, UserRejection, comp
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
 
+use super::hashing::{Hashing, Reserved};
 use super::{Accounts, bad_field};
 use crate::issuer::TokenIssuer;
 use crate::problem::{self, Problem};
@@ -51,6 +52,7 @@ pub(crate) struct Desk {
     pub(super) attempts: Option<Arc<Rates>>,
     pub(super) mailings: Arc<Semaphore>,
     looks: Reader,
+    reserved: Arc<Reserved>,
 }
 
 impl Entrance {
@@ -73,6 +75,7 @@ impl Desk {
         proxies: Arc<[IpNet]>,
     ) -> Self {
         Self {
+            reserved: Arc::new(Reserved::beside(&accounts.hashing)),
             accounts: Accounts {
                 hashing: accounts.hashing.lane(),
                 ..accounts
@@ -111,6 +114,11 @@ impl Desk {
             tracing::error!(%error, purpose, "a secret does not open: compare accounts.key_file of the nodes");
 key_missing()
         })
+    }
+
+    /// Counts a log-in or a step-up, and gives the lane in which its password waits.
+    pub(super) fn lane_for(&self, ip: IpAddr) -> &Hashing {
+        self.reserved.admit(ip).unwrap_or(&self.accounts.hashing)
     }
 
     /// What the books count a visitor's network by.

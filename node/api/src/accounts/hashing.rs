@@ -3,6 +3,7 @@
 //! Anybody can ask for a hash, and each costs as much as many shares. So there is one thread with one
 //! piece of memory, the system runs it when nothing else wants the processor, and few may wait for it.
 
+use std::net::IpAddr;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
@@ -11,11 +12,14 @@ use raftpool_secrets::password::Hasher;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::problem::{self, Problem};
+use crate::rates::Rates;
 
-/// Most passwords of one listener that wait or are being hashed.
+/// Most passwords of one lane that wait or are being hashed.
 const WAITING_MAX: usize = 16;
 /// Longest wait; shorter than that of its request, so that the answer can say that nothing has changed.
 const WAIT_MAX: Duration = Duration::from_secs(25);
+/// Log-ins of one network in a minute that count as few; half of them may come at once.
+const FEW_PER_MINUTE: u32 = 4;
 
 type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 
@@ -26,6 +30,27 @@ pub(super) struct Hashing {
     jobs: mpsc::Sender<Job>,
     places: Arc<Semaphore>,
     hashes: IntCounter,
+}
+
+/// Places for the first few log-ins of each network, so that people get in beside those who keep guessing.
+pub(super) struct Reserved {
+    lane: Hashing,
+    tries: Option<Rates>,
+}
+
+impl Reserved {
+    pub(super) fn beside(common: &Hashing) -> Self {
+        Self {
+            lane: common.lane(),
+            tries: Rates::new(FEW_PER_MINUTE),
+        }
+    }
+
+    /// Counts a log-in; gives the lane when it is one of the few and there is room.
+    pub(super) fn admit(&self, ip: IpAddr) -> Option<&Hashing> {
+        let (_, refusal) = self.tries.as_ref()?.count(ip);
+        (refusal.is_none() && self.lane.check_room().is_ok()).then_some(&self.lane)
+    }
 }
 
 impl Hashing {
@@ -54,15 +79,19 @@ impl Hashing {
         }
     }
 
+    /// Refuses when no place is free, before anything is spent on the request.
+    pub(super) fn check_room(&self) -> Result<(), Problem> {
+        match self.places.available_permits() {
+            0 => Err(busy()),
+            _ => Ok(()),
+        }
+    }
+
     /// Has the thread do one hash; it is left undone when nobody waits for it any more.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Hasher) -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let busy = || {
-            let detail = "this node is too busy to check a password: try again in a moment";
-            Problem::new(problem::TOO_MANY_REQUESTS, detail).retry_after(2)
-        };
         let place = Arc::clone(&self.places).try_acquire_owned();
         let place = place.map_err(|_| busy())?;
         let (answer, answered) = oneshot::channel();
@@ -79,6 +108,11 @@ impl Hashing {
         let answered = tokio::time::timeout(WAIT_MAX, answered).await;
         answered.ok().and_then(Result::ok).ok_or_else(busy)
     }
+}
+
+fn busy() -> Problem {
+    let detail = "this node is too busy to check a password: try again in a moment";
+    Problem::new(problem::TOO_MANY_REQUESTS, detail).retry_after(2)
 }
 
 /// Only on Linux is the nice value that of the calling thread, and not of the whole process.
@@ -127,5 +161,17 @@ mod tests {
         release.send(()).unwrap();
         assert_eq!((first.await, last.await), (Ok(()), Ok(())));
         assert_eq!(public.hashes.get(), 2);
+    }
+
+    #[test]
+    fn a_network_that_keeps_guessing_leaves_the_reserved_places_to_others() {
+        let common = start(0);
+        let reserved = Reserved::beside(&common);
+        common.places.forget_permits(WAITING_MAX);
+        assert!(common.check_room().is_err());
+        let is_admitted = |last| reserved.admit(IpAddr::from([192, 0, 2, last])).is_some();
+        assert_eq!([1, 1, 1, 2].map(is_admitted), [true, true, false, true]);
+        reserved.lane.places.forget_permits(WAITING_MAX);
+        assert!(!is_admitted(3));
     }
 }

@@ -13,6 +13,7 @@ use raftpool_ledger::view::User;
 use raftpool_ledger::{Rejection, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
+use super::hashing::Hashing;
 use super::{Desk, Visit, bad_field, passkeys};
 use crate::dto::account::{Factors, PasskeyAssertion};
 use crate::problem::{self, Problem};
@@ -24,13 +25,14 @@ const WRONG_ANSWER_TIME: Duration = Duration::from_millis(400);
 /// Checks factors against an account, or against none when the name has none.
 pub(super) async fn check(
     visit: &Visit,
+    lane: &Hashing,
     user: Option<User>,
     factors: Factors,
 ) -> Result<(User, Proof), Problem> {
     let has_password = factors.passkey.is_none();
     let user = match (has_password, factors.password) {
         (false, _) => user.ok_or_else(passkeys::unknown)?,
-        (true, Some(typed)) => check_password(visit, user, typed).await?,
+        (true, Some(typed)) => check_password(visit, lane, user, typed).await?,
         (true, None) => return Err(bad_field("password", "give it, or a passkey")),
     };
     let proof = second_factor(visit, &user, factors.code, factors.passkey).await?;
@@ -77,14 +79,18 @@ pub(super) fn wrong(detail: impl Into<String>) -> Problem {
 }
 
 /// Gives the account as it is afterwards.
-async fn check_password(visit: &Visit, user: Option<User>, typed: String) -> Result<User, Problem> {
+async fn check_password(
+    visit: &Visit,
+    lane: &Hashing,
+    user: Option<User>,
+    typed: String,
+) -> Result<User, Problem> {
     let desk = &visit.desk;
     let stored = match &user {
         Some(user) => desk.open(Purpose::PASSWORD, user.id, &user.sealed_password)?,
         None => password::decoy(),
     };
-    let hashing = &desk.accounts.hashing;
-    let is_right = hashing.run(move |hasher| hasher.matches(&typed, &stored));
+    let is_right = lane.run(move |hasher| hasher.matches(&typed, &stored));
     let is_right = is_right.await?;
     let answer_time = tokio::time::sleep(WRONG_ANSWER_TIME);
     match user {

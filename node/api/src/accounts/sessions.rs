@@ -90,7 +90,8 @@ pub(super) async fn step_up(
     caller.session_only()?;
     caller.attempt()?;
     let user = Some(caller.record.clone());
-    let (_, proof) = proof::check(&caller, user, of_body(body)?).await?;
+    let lane = caller.desk.lane_for(caller.ip);
+    let (_, proof) = proof::check(&caller, lane, user, of_body(body)?).await?;
     Ok(done(caller.change(Change::StepUp(proof)).await?))
 }
 
@@ -171,6 +172,11 @@ impl NewSession {
 async fn open(visit: &Visit, given: AccountLogIn) -> Result<Response, Problem> {
     visit.attempt()?;
     let desk = &visit.desk;
+    let lane = desk.lane_for(visit.ip);
+    if given.passkey.is_none() {
+        // Most of a storm ends here, without a question to the leader.
+        lane.check_room()?;
+    }
     // The account or its password may be new at another node.
     desk.confirm().await?;
     let user = user_meant(visit, &given).await?;
@@ -179,7 +185,7 @@ async fn open(visit: &Visit, given: AccountLogIn) -> Result<Response, Problem> {
         code: given.code,
         passkey: given.passkey,
     };
-    let (user, proof) = proof::check(visit, user, factors).await?;
+    let (user, proof) = proof::check(visit, lane, user, factors).await?;
     let session = NewSession::make(visit, user.id).await?;
     let command = LogIn {
         user_id: user.id,
