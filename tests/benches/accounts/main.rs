@@ -3,7 +3,7 @@
 //! numbers.
 //!
 //! `RAFTPOOL_BENCH_ACCOUNTS` (100,000; 0 leaves the pages out), `RAFTPOOL_BENCH_WORKERS` (1,000,000) and
-//! `RAFTPOOL_BENCH_ROUNDS` (5, of the storm; 0 leaves it out) set how much there is of each.
+//! `RAFTPOOL_BENCH_ROUNDS` (21, of the storm; 0 leaves it out) set how much there is of each.
 
 mod books;
 mod storm;
@@ -27,7 +27,7 @@ const LOG_INS: u64 = 25;
 async fn main() -> Result<()> {
     let accounts = number("RAFTPOOL_BENCH_ACCOUNTS", 100_000)?;
     let farms = number("RAFTPOOL_BENCH_WORKERS", 1_000_000)?.div_ceil(WORKERS_EACH);
-    let rounds = number("RAFTPOOL_BENCH_ROUNDS", 5)?;
+    let rounds = number("RAFTPOOL_BENCH_ROUNDS", 21)?;
     if rounds > 0 {
         storm::measure(rounds).await?;
     }
