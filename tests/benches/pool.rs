@@ -6,27 +6,29 @@
 //! hash rate of as many threads before and after each round, which is the aim of 95 percent; and the
 //! latency of an answer when shares come half as fast as that, at random times. The
 //! load is `raftpool loadgen`, whose own cost is printed: it shares the machine's cores.
+//! `RAFTPOOL_BENCH_ROUNDS` (5) says how many rounds there are.
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use raftpool_miner::load::LoadReport;
 use raftpool_pow::{Algorithm, Hasher, WORK_SIZE};
+use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use serde_json::json;
 
-const ROUNDS: usize = 5;
 const ROUND: Duration = Duration::from_secs(4);
 
 fn main() -> Result<()> {
+    let count = number("RAFTPOOL_BENCH_ROUNDS", 5)?.max(1);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()?;
-    runtime.block_on(without_hashing())?;
+    runtime.block_on(without_hashing(count))?;
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for threads in if cores > 1 { vec![1, cores] } else { vec![1] } {
-        runtime.block_on(with_hashing(threads))?;
+        runtime.block_on(with_hashing(threads, count))?;
     }
     Ok(())
 }
@@ -37,7 +39,7 @@ async fn start(options: PoolOptions) -> Result<Pool> {
     Ok(pool)
 }
 
-async fn without_hashing() -> Result<()> {
+async fn without_hashing(count: u64) -> Result<()> {
     println!(
         "accepted shares per second without hashing, one node, fsync on, load from the same machine"
     );
@@ -47,8 +49,9 @@ async fn without_hashing() -> Result<()> {
     })
     .await?;
     for (connections, depth) in [(1, 1), (1, 64), (8, 64), (64, 16)] {
+        let before = processor_time(&pool).await?;
         let mut rounds = Vec::new();
-        for _ in 0..ROUNDS {
+        for _ in 0..count {
             let in_flight = format!("--in-flight={depth}");
             let arguments = ["--saturate", &in_flight, "--difficulty=0"];
             rounds.push(measure(&pool, connections, &arguments).await?);
@@ -57,11 +60,27 @@ async fn without_hashing() -> Result<()> {
             &format!("{connections} connections, {depth} shares in flight each"),
             &rounds,
         );
+        let used = processor_time(&pool).await? - before;
+        let rates: f64 = rounds.iter().map(|round| round.accepted_per_second).sum();
+        println!(
+            "    {:.0} for each second of the node's processor time",
+            rates * ROUND.div_duration_f64(used)
+        );
     }
     Ok(())
 }
 
-async fn with_hashing(threads: usize) -> Result<()> {
+/// Of all threads of the node, in the program and in the kernel.
+async fn processor_time(pool: &Pool) -> Result<Duration> {
+    let id = pool.node.id().await.context("the node does not run")?;
+    let stat = std::fs::read_to_string(format!("/proc/{id}/stat"))?;
+    let (_, fields) = stat.rsplit_once(')').context("the name of the process")?;
+    let ticks = fields.split_whitespace().skip(11).take(2);
+    let ticks: u64 = ticks.map(str::parse::<u64>).sum::<Result<_, _>>()?;
+    Ok(Duration::from_millis(10 * ticks))
+}
+
+async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     println!("accepted shares per second with v3 hashing, {threads} verifier threads");
     // At difficulty 1 every hash is a share, so that the load costs nothing to make.
     let pool = start(PoolOptions {
@@ -72,7 +91,7 @@ async fn with_hashing(threads: usize) -> Result<()> {
     })
     .await?;
     let (mut rounds, mut ratios) = (Vec::new(), Vec::new());
-    for _ in 0..ROUNDS {
+    for _ in 0..count {
         // The machine may become slower or faster meanwhile.
         let before = tokio::task::spawn_blocking(move || bare_hash_rate(threads)).await?;
         let round = measure(&pool, 4, &["--saturate", "--in-flight=32"]).await?;
@@ -87,7 +106,7 @@ async fn with_hashing(threads: usize) -> Result<()> {
     );
     let half = format!("--shares-per-second={}", rate / 2.0);
     let mut rounds = Vec::new();
-    for _ in 0..ROUNDS {
+    for _ in 0..count {
         rounds.push(measure(&pool, 100, &[&half]).await?);
     }
     print(

@@ -1,7 +1,7 @@
 //! Commands applied per second, on a state in memory: batches of 100 shares of 1,000 miners.
 //!
 //! Prints the median and the range over some rounds, beside a batch that is refused at once,
-//! which shows what a command costs without shares.
+//! which shows what a command costs without shares. `RAFTPOOL_BENCH_ROUNDS` (9) says how many.
 
 use std::time::{Duration, Instant};
 
@@ -159,7 +159,9 @@ impl Ledger {
 }
 
 fn rounds(mut round: impl FnMut() -> Duration) -> Vec<Duration> {
-    let mut times: Vec<Duration> = (0..ROUNDS).map(|_| round()).collect();
+    let count = std::env::var("RAFTPOOL_BENCH_ROUNDS").map_or(Ok(ROUNDS), |text| text.parse());
+    let count = count.expect("RAFTPOOL_BENCH_ROUNDS is a number").max(1);
+    let mut times: Vec<Duration> = (0..count).map(|_| round()).collect();
     times.sort();
     times
 }
