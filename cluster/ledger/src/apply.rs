@@ -23,6 +23,9 @@ use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 /// Room for a key and its record in what is digested.
 const CHANGE_BYTES_USUAL: usize = 256;
 
+/// A key with its new record; none deletes it.
+type Change = (Vec<u8>, Option<Vec<u8>>);
+
 /// A command in the format of this program.
 pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Command {
     Command {
@@ -56,7 +59,7 @@ pub(crate) fn advance(
     state: &dyn StateRead,
     entry: EntryContext,
     command: &Command,
-) -> Result<(Outcome, Changes), ApplyError> {
+) -> Result<(Outcome, impl Iterator<Item = Change> + use<>), ApplyError> {
     if command.format != COMMAND_FORMAT {
         let format = command.format;
         return Err(ApplyError::UnknownFormat { format });
@@ -74,7 +77,7 @@ pub(crate) fn advance(
         books.close_journal()?;
         Ok(outcome)
     });
-    let (outcome, mut changes) = match done {
+    let (outcome, changes) = match done {
         Ok(outcome) => {
             invariant::check_totals(books.state())?;
             (outcome, books.into_changes())
@@ -83,8 +86,8 @@ pub(crate) fn advance(
         Err(Stop::Fatal(error)) => return Err(error),
     };
     head.digest = digest(&head, &changes);
-    changes.insert(key::head().into_bytes(), Some(head.encode_to_vec()));
-    Ok((outcome, changes))
+    let head = (key::head().into_bytes(), Some(head.encode_to_vec()));
+    Ok((outcome, changes.into_iter().chain([head])))
 }
 
 /// The command with a plain author and a plain reason, when they were not and the rule holds; a

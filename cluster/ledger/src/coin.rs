@@ -58,7 +58,6 @@ pub fn apply_to_coin(
     command: &Command,
 ) -> Result<Outcome, ApplyError> {
     let (outcome, changes) = advance(&CoinState::new(&*state, coin), entry, command)?;
-    let changes = changes.into_iter();
     state.extend(changes.map(|(mut key, change)| {
         set_coin(&mut key, coin);
         (key, change)
