@@ -4,8 +4,8 @@
 //! piece of memory, the system runs it when nothing else wants the processor, and few may wait for it.
 
 use std::net::IpAddr;
-use std::sync::{Arc, mpsc};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::time::{Duration, Instant};
 
 use prometheus::IntCounter;
 use raftpool_secrets::password::Hasher;
@@ -20,6 +20,11 @@ const WAITING_MAX: usize = 16;
 const WAIT_MAX: Duration = Duration::from_secs(25);
 /// Log-ins of one network in a minute that count as few; half of them may come at once.
 const FEW_PER_MINUTE: u32 = 4;
+/// A hash takes some 30 ms; one that takes this long had to share its processor with shares.
+const STARVED: Duration = Duration::from_millis(400);
+/// How long a lane is closed that was full after such a hash. Its passwords would wait in vain, take the
+/// little that the lowest priority still gets from shares, and hold up those of other lanes.
+const CLOSED_FOR: Duration = Duration::from_secs(10);
 
 type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 
@@ -29,6 +34,7 @@ pub(super) struct Hashing {
     /// Bounded by the places of all lanes.
     jobs: mpsc::Sender<Job>,
     places: Arc<Semaphore>,
+    closed_at: Arc<Mutex<Option<Instant>>>,
     hashes: IntCounter,
 }
 
@@ -67,6 +73,7 @@ impl Hashing {
         Ok(Self {
             jobs,
             places: Arc::new(Semaphore::new(WAITING_MAX)),
+            closed_at: Arc::default(),
             hashes,
         })
     }
@@ -75,15 +82,16 @@ impl Hashing {
     pub(super) fn lane(&self) -> Self {
         Self {
             places: Arc::new(Semaphore::new(WAITING_MAX)),
+            closed_at: Arc::default(),
             ..self.clone()
         }
     }
 
     /// Refuses when no place is free, before anything is spent on the request.
     pub(super) fn check_room(&self) -> Result<(), Problem> {
-        match self.places.available_permits() {
-            0 => Err(busy()),
-            _ => Ok(()),
+        match self.places.available_permits() == 0 || self.is_closed() {
+            true => Err(busy()),
+            false => Ok(()),
         }
     }
 
@@ -95,11 +103,13 @@ impl Hashing {
         let place = Arc::clone(&self.places).try_acquire_owned();
         let place = place.map_err(|_| busy())?;
         let (answer, answered) = oneshot::channel();
-        let hashes = self.hashes.clone();
+        let lane = self.clone();
         let job = move |hasher: &mut Hasher| {
-            if !answer.is_closed() {
-                hashes.inc();
+            if !answer.is_closed() && !lane.is_closed() {
+                lane.hashes.inc();
+                let began = Instant::now();
                 let value = work(hasher);
+                lane.note_hash(began.elapsed());
                 drop(place);
                 let _ = answer.send(value);
             }
@@ -107,6 +117,23 @@ impl Hashing {
         self.jobs.send(Box::new(job)).map_err(|_| busy())?;
         let answered = tokio::time::timeout(WAIT_MAX, answered).await;
         answered.ok().and_then(Result::ok).ok_or_else(busy)
+    }
+
+    fn note_hash(&self, took: Duration) {
+        if took >= STARVED && self.places.available_permits() == 0 {
+            *self.closed_at() = Some(Instant::now());
+        }
+    }
+
+    fn closed_at(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.closed_at
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_closed(&self) -> bool {
+        let closed_at = *self.closed_at();
+        closed_at.is_some_and(|since| since.elapsed() < CLOSED_FOR)
     }
 }
 
@@ -161,6 +188,22 @@ mod tests {
         release.send(()).unwrap();
         assert_eq!((first.await, last.await), (Ok(()), Ok(())));
         assert_eq!(public.hashes.get(), 2);
+    }
+
+    #[tokio::test]
+    async fn a_lane_that_is_full_while_hashes_starve_is_closed_for_a_while_and_no_other() {
+        let public = start(0);
+        public.note_hash(STARVED);
+        public.places.forget_permits(WAITING_MAX);
+        public.note_hash(STARVED / 2);
+        assert!(!public.is_closed());
+        public.note_hash(STARVED);
+        public.places.add_permits(WAITING_MAX);
+        assert!(public.check_room().is_err());
+        assert_eq!(public.run(|_| ()).await, Err(busy()));
+        assert_eq!(public.lane().run(|_| ()).await, Ok(()));
+        *public.closed_at() = Instant::now().checked_sub(CLOSED_FOR);
+        assert_eq!(public.run(|_| ()).await, Ok(()));
     }
 
     #[test]
