@@ -36,7 +36,6 @@ pub use manipulate::{ManipulationError, Production};
 pub use mempool::Mempool;
 pub use pending::TransactionRefusal;
 pub use saved::{SavedChain, SavedError};
-pub use template::Work;
 
 use crate::{
     config::{Clock, DevnetConfig, DifficultyRule},
@@ -320,6 +319,13 @@ impl Chain {
         &self.accounts
     }
 
+    /// An account's balance less what its waiting transactions may spend, in atomic units.
+    #[must_use]
+    pub fn available_atomic(&self, key: &[u8; 32]) -> u64 {
+        let balance_atomic = self.accounts.balance_atomic(key);
+        balance_atomic.saturating_sub(self.mempool.spent_by_atomic(key))
+    }
+
     /// The waiting transactions.
     #[must_use]
     pub fn mempool(&self) -> &Mempool {
@@ -352,16 +358,17 @@ impl Chain {
         self.blocks.get(hash).map_or(0, |block| block.header.height)
     }
 
+    fn tips_of(&self, hash: &Hash) -> &[Hash] {
+        self.block(hash).map_or(&[], |block| &block.header.tips)
+    }
+
+    fn cumulative_of(&self, hash: &Hash) -> u128 {
+        self.block(hash)
+            .map_or(0, |block| block.cumulative_difficulty)
+    }
+
     fn sort_best_first(&self, hashes: &mut [Hash]) {
-        let rank = |hash: &Hash| {
-            (
-                self.blocks
-                    .get(hash)
-                    .map_or(0, |block| block.cumulative_difficulty),
-                *hash,
-            )
-        };
-        hashes.sort_unstable_by_key(|hash| std::cmp::Reverse(rank(hash)));
+        hashes.sort_unstable_by_key(|hash| std::cmp::Reverse((self.cumulative_of(hash), *hash)));
     }
 
     fn insert(

@@ -13,13 +13,15 @@ pub(crate) use http::router;
 use crate::{
     chain::{Chain, ExecutedTransaction, ManipulationError, Production},
     config::DifficultyRule,
-    devnet::{AutoMining, DevnetError, Network},
+    daemon::Daemon,
+    devnet::{AutoMining, DevnetError, Hosted, Network},
     dialect::Dialect,
     faults::Fault,
     key::wallet_key,
     rpc::Service,
     transaction::{Payment, address_text},
     view::View,
+    wallet::Wallet,
 };
 
 /// A control call that could not be carried out.
@@ -154,18 +156,6 @@ impl Control {
         self.produce(count, miner, false, 0)
     }
 
-    /// Produces blocks without any transaction.
-    ///
-    /// # Errors
-    /// As [`Control::produce_blocks`].
-    pub fn produce_empty_blocks(
-        &self,
-        count: u64,
-        miner: Option<&str>,
-    ) -> Result<Vec<Hash>, ControlError> {
-        self.produce(count, miner, true, 0)
-    }
-
     fn produce(
         &self,
         count: u64,
@@ -228,7 +218,11 @@ impl Control {
             own.reseed(self.network.config.seed ^ (daemon as u64 + 1) ^ own.topoheight() << 16);
             service.cut_off(View::new(own, Arc::clone(&self.network.changed)));
         }
-        Ok(self.network.restart_daemon(daemon).await?)
+        if service.is_running() {
+            self.stop_daemon(daemon).await?;
+            self.start_daemon(daemon).await?;
+        }
+        Ok(())
     }
 
     /// Stops a daemon: its port refuses connections.
@@ -236,8 +230,9 @@ impl Control {
     /// # Errors
     /// When there is no such daemon.
     pub async fn stop_daemon(&self, daemon: usize) -> Result<(), ControlError> {
-        self.daemon(daemon)?;
-        self.network.stop_daemon(daemon).await;
+        let daemon = self.daemon(daemon)?;
+        daemon.service.set_running(false);
+        daemon.stop().await;
         Ok(())
     }
 
@@ -246,8 +241,10 @@ impl Control {
     /// # Errors
     /// When there is no such daemon or its port is taken.
     pub async fn start_daemon(&self, daemon: usize) -> Result<(), ControlError> {
-        self.daemon(daemon)?;
-        Ok(self.network.start_daemon(daemon).await?)
+        let daemon = self.daemon(daemon)?;
+        daemon.start().await?;
+        daemon.service.set_running(true);
+        Ok(())
     }
 
     /// Stops a wallet; it forgets what it built.
@@ -255,8 +252,10 @@ impl Control {
     /// # Errors
     /// When there is no such wallet.
     pub async fn stop_wallet(&self, wallet: usize) -> Result<(), ControlError> {
-        self.check_wallet(wallet)?;
-        self.network.stop_wallet(wallet).await;
+        let wallet = self.wallet(wallet)?;
+        wallet.stop().await;
+        // The memory of a wallet does not outlive its process.
+        wallet.service.clear_cache();
         Ok(())
     }
 
@@ -265,8 +264,7 @@ impl Control {
     /// # Errors
     /// When there is no such wallet or its port is taken.
     pub async fn start_wallet(&self, wallet: usize) -> Result<(), ControlError> {
-        self.check_wallet(wallet)?;
-        Ok(self.network.start_wallet(wallet).await?)
+        Ok(self.wallet(wallet)?.start().await?)
     }
 
     /// Makes a wallet say that it has lost its daemon, or found it again.
@@ -274,8 +272,7 @@ impl Control {
     /// # Errors
     /// When there is no such wallet.
     pub fn set_wallet_online(&self, wallet: usize, is_online: bool) -> Result<(), ControlError> {
-        self.check_wallet(wallet)?;
-        self.network.wallets[wallet].service.set_online(is_online);
+        self.wallet(wallet)?.service.set_online(is_online);
         Ok(())
     }
 
@@ -334,7 +331,7 @@ impl Control {
     pub fn set_difficulty(&self, difficulty: u128) {
         self.chain(|chain| {
             chain.rules.difficulty = DifficultyRule::Fixed(difficulty.max(1));
-            chain.announce_template();
+            chain.tell_new_template();
         });
     }
 
@@ -403,23 +400,15 @@ impl Control {
             })
     }
 
-    fn daemon(
-        &self,
-        index: usize,
-    ) -> Result<&crate::devnet::Hosted<crate::daemon::Daemon>, ControlError> {
+    fn daemon(&self, index: usize) -> Result<&Hosted<Daemon>, ControlError> {
         let count = self.network.daemons.len();
-        self.network
-            .daemons
-            .get(index)
-            .ok_or(ControlError::NoDaemon { index, count })
+        let daemon = self.network.daemons.get(index);
+        daemon.ok_or(ControlError::NoDaemon { index, count })
     }
 
-    fn check_wallet(&self, index: usize) -> Result<(), ControlError> {
+    fn wallet(&self, index: usize) -> Result<&Hosted<Wallet>, ControlError> {
         let count = self.network.wallets.len();
-        if index < count {
-            Ok(())
-        } else {
-            Err(ControlError::NoWallet { index, count })
-        }
+        let wallet = self.network.wallets.get(index);
+        wallet.ok_or(ControlError::NoWallet { index, count })
     }
 }

@@ -27,47 +27,36 @@ pub(crate) use server::router;
 use crate::{
     chain::{Chain, Proof},
     config::DevnetConfig,
-    dialect::Dialect,
-    faults::{Endpoint, Faults},
-    rpc::{Params, RpcError, Service},
+    rpc::{Interface, Params, RpcError, Service},
     view::View,
 };
 
 /// A daemon among several that share a chain.
 pub(crate) struct Daemon {
-    index: usize,
+    interface: Interface,
     network: Network,
     /// None while peer-to-peer is off.
     peers: Mutex<Option<u64>>,
-    dialect: Mutex<Dialect>,
     getwork_rate_limit_ms: u64,
     /// The chain all synced daemons have.
     shared: Arc<View>,
     /// The chain this one has: the shared one, or its own while it is cut off.
     current: Mutex<Arc<View>>,
     is_running: AtomicBool,
-    faults: Arc<Faults>,
     jobs: Mutex<VecDeque<(Hash, BlockHeader)>>,
     hasher: Arc<Mutex<Hasher>>,
 }
 
 impl Daemon {
-    pub(crate) fn new(
-        index: usize,
-        config: &DevnetConfig,
-        shared: Arc<View>,
-        faults: Arc<Faults>,
-    ) -> Arc<Self> {
+    pub(crate) fn new(interface: Interface, config: &DevnetConfig, shared: Arc<View>) -> Arc<Self> {
         Arc::new(Self {
-            index,
+            interface,
             network: config.network,
             peers: Mutex::new(config.p2p_peers),
-            dialect: Mutex::new(config.dialect),
             getwork_rate_limit_ms: config.getwork_rate_limit_ms,
             current: Mutex::new(Arc::clone(&shared)),
             shared,
             is_running: AtomicBool::new(false),
-            faults,
             jobs: Mutex::new(VecDeque::new()),
             hasher: Arc::new(Mutex::new(Hasher::new())),
         })
@@ -84,10 +73,6 @@ impl Daemon {
 
     pub(crate) fn set_running(&self, is_running: bool) {
         self.is_running.store(is_running, Ordering::SeqCst);
-    }
-
-    pub(crate) fn set_dialect(&self, dialect: Dialect) {
-        *self.dialect.lock() = dialect;
     }
 
     pub(crate) fn peers(&self) -> Option<u64> {
@@ -136,35 +121,31 @@ impl Daemon {
 }
 
 impl Service for Daemon {
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::Daemon
-    }
-
-    fn index(&self) -> usize {
-        self.index
-    }
-
-    fn dialect(&self) -> Dialect {
-        *self.dialect.lock()
-    }
-
-    fn faults(&self) -> &Faults {
-        &self.faults
+    fn interface(&self) -> &Interface {
+        &self.interface
     }
 
     async fn call(&self, method: &str, params: Params) -> Result<Value, RpcError> {
-        match method {
-            "submit_block" => self.submit_block(params).await,
-            _ => self
-                .call_status(method, &params)
-                .or_else(|| self.call_blocks(method, &params))
-                .or_else(|| self.call_mining(method, &params))
-                .or_else(|| self.call_accounts(method, &params))
-                .or_else(|| self.call_transactions(method, &params))
-                .unwrap_or_else(|| Err(RpcError::method_not_found(method))),
+        if method == "submit_block" {
+            return self.submit_block(params).await;
         }
+        let groups = [
+            Self::call_status,
+            Self::call_blocks,
+            Self::call_mining,
+            Self::call_accounts,
+            Self::call_transactions,
+        ];
+        self.with_chain(|chain| {
+            for group in groups {
+                if let Some(answer) = group(self, chain, method, &params)? {
+                    return Ok(answer);
+                }
+            }
+            Err(RpcError::method_not_found(method))
+        })
     }
 }
 
 /// What a group of methods makes of a call: nothing when the method is not in the group.
-type Called = Option<Result<Value, RpcError>>;
+type Called = Result<Option<Value>, RpcError>;

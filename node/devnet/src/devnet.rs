@@ -2,6 +2,7 @@
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
+use axum::Router;
 use parking_lot::Mutex;
 use tokio::{
     sync::{Mutex as AsyncMutex, Notify, watch},
@@ -13,10 +14,11 @@ use crate::{
     config::DevnetConfig,
     control::{self, Control},
     daemon::{self, Daemon},
-    faults::Faults,
+    faults::{Endpoint, Faults},
     key::wallet_key,
     net::Server,
-    persistence::{self, Loaded, StateFileError},
+    persistence::{self, StateFileError},
+    rpc::Interface,
     view::View,
     wallet::{self, Wallet},
 };
@@ -70,8 +72,9 @@ pub(crate) struct AutoMining {
 /// A daemon or wallet with its server, which may be stopped for a while.
 pub(crate) struct Hosted<T> {
     pub(crate) service: Arc<T>,
-    pub(crate) address: SocketAddr,
-    pub(crate) server: AsyncMutex<Option<Server>>,
+    router: Router,
+    address: SocketAddr,
+    server: AsyncMutex<Option<Server>>,
 }
 
 /// A running simulated network; it ends when this is shut down or dropped.
@@ -92,12 +95,9 @@ impl Devnet {
             return Err(DevnetError::Empty);
         }
         let rules = Rules::new(&config);
-        let Loaded { chain, starts } = match &config.state_file {
+        let (chain, starts) = match &config.state_file {
             Some(path) => persistence::load(path, rules, config.seed)?,
-            None => Loaded {
-                chain: Chain::new(rules, config.seed),
-                starts: 1,
-            },
+            None => (Chain::new(rules, config.seed), 1),
         };
         let changed = Arc::new(Notify::new());
         let shared = View::new(chain, Arc::clone(&changed));
@@ -184,16 +184,6 @@ impl Devnet {
         url("http", self.network.wallets[0].address)
     }
 
-    /// HTTP addresses of all wallets.
-    #[must_use]
-    pub fn wallet_urls(&self) -> Vec<String> {
-        self.network
-            .wallets
-            .iter()
-            .map(|wallet| url("http", wallet.address))
-            .collect()
-    }
-
     /// HTTP address of the control interface, without a path.
     #[must_use]
     pub fn control_url(&self) -> String {
@@ -211,10 +201,10 @@ impl Devnet {
             let _ = task.await;
         }
         for daemon in &self.network.daemons {
-            stop(daemon).await;
+            daemon.stop().await;
         }
         for wallet in &self.network.wallets {
-            stop(wallet).await;
+            wallet.stop().await;
         }
         if let Some(path) = &self.network.config.state_file {
             self.network.save(path)?;
@@ -232,68 +222,41 @@ impl Drop for Devnet {
 }
 
 impl Network {
-    pub(crate) async fn start_daemon(&self, index: usize) -> Result<(), DevnetError> {
-        let Some(daemon) = self.daemons.get(index) else {
-            return Ok(());
-        };
-        let mut server = daemon.server.lock().await;
-        if server.is_none() {
-            let router = daemon::router(Arc::clone(&daemon.service));
-            *server = Some(listen(daemon.address, router).await?);
-            daemon.service.set_running(true);
-        }
-        Ok(())
-    }
-
-    pub(crate) async fn stop_daemon(&self, index: usize) {
-        if let Some(daemon) = self.daemons.get(index) {
-            daemon.service.set_running(false);
-            stop(daemon).await;
-        }
-    }
-
-    pub(crate) async fn start_wallet(&self, index: usize) -> Result<(), DevnetError> {
-        let Some(wallet) = self.wallets.get(index) else {
-            return Ok(());
-        };
-        let mut server = wallet.server.lock().await;
-        if server.is_none() {
-            *server =
-                Some(listen(wallet.address, wallet::router(Arc::clone(&wallet.service))).await?);
-        }
-        Ok(())
-    }
-
-    pub(crate) async fn stop_wallet(&self, index: usize) {
-        if let Some(wallet) = self.wallets.get(index) {
-            stop(wallet).await;
-            // The memory of a wallet does not outlive its process.
-            wallet.service.clear_cache();
-        }
-    }
-
-    /// Breaks the connections of a daemon; clients may come back at once.
-    pub(crate) async fn restart_daemon(&self, index: usize) -> Result<(), DevnetError> {
-        if self
-            .daemons
-            .get(index)
-            .is_some_and(|daemon| daemon.service.is_running())
-        {
-            self.stop_daemon(index).await;
-            self.start_daemon(index).await?;
-        }
-        Ok(())
-    }
-
     fn save(&self, path: &std::path::Path) -> Result<(), StateFileError> {
         let saved = self.shared.with(|chain| chain.save());
         persistence::save(path, self.starts, saved)
     }
 }
 
-async fn stop<T>(hosted: &Hosted<T>) {
-    if let Some(server) = hosted.server.lock().await.take() {
-        server.stop().await;
+impl<T> Hosted<T> {
+    async fn new(
+        service: Arc<T>,
+        router: fn(Arc<T>) -> Router,
+        address: SocketAddr,
+    ) -> Result<Self, DevnetError> {
+        let router = router(Arc::clone(&service));
+        let server = listen(address, router.clone()).await?;
+        Ok(Self {
+            service,
+            router,
+            address: server.address(),
+            server: AsyncMutex::new(Some(server)),
+        })
+    }
+
+    /// Listens again on the port it had.
+    pub(crate) async fn start(&self) -> Result<(), DevnetError> {
+        let mut server = self.server.lock().await;
+        if server.is_none() {
+            *server = Some(listen(self.address, self.router.clone()).await?);
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn stop(&self) {
+        if let Some(server) = self.server.lock().await.take() {
+            server.stop().await;
+        }
     }
 }
 
@@ -304,31 +267,27 @@ async fn host(
     shared: &Arc<View>,
     faults: &Arc<Faults>,
 ) -> Result<HostedServices, DevnetError> {
+    let interface = |endpoint, index| Interface {
+        endpoint,
+        index,
+        dialect: Mutex::new(config.dialect),
+        faults: Arc::clone(faults),
+    };
     let mut daemons = Vec::new();
     for index in 0..config.daemons {
-        let service = Daemon::new(index, config, Arc::clone(shared), Arc::clone(faults));
+        let service = Daemon::new(interface(Endpoint::Daemon, index), config, shared.clone());
         let address = nth_address(config, config.listen.daemon_port, index);
-        let server = listen(address, daemon::router(Arc::clone(&service))).await?;
         service.set_running(true);
-        daemons.push(hosted(service, server));
+        daemons.push(Hosted::new(service, daemon::router, address).await?);
     }
     let mut wallets = Vec::new();
     for index in 0..config.wallets {
         let daemon = Arc::clone(&daemons[index % daemons.len()].service);
-        let service = Wallet::new(index, config, daemon, Arc::clone(faults));
+        let service = Wallet::new(interface(Endpoint::Wallet, index), config, daemon);
         let address = nth_address(config, config.listen.wallet_port, index);
-        let server = listen(address, wallet::router(Arc::clone(&service))).await?;
-        wallets.push(hosted(service, server));
+        wallets.push(Hosted::new(service, wallet::router, address).await?);
     }
     Ok((daemons, wallets))
-}
-
-fn hosted<T>(service: Arc<T>, server: Server) -> Hosted<T> {
-    Hosted {
-        service,
-        address: server.address(),
-        server: AsyncMutex::new(Some(server)),
-    }
 }
 
 fn nth_address(config: &DevnetConfig, first_port: u16, index: usize) -> SocketAddr {
@@ -340,7 +299,7 @@ fn nth_address(config: &DevnetConfig, first_port: u16, index: usize) -> SocketAd
     SocketAddr::new(config.listen.host, port)
 }
 
-async fn listen(address: SocketAddr, router: axum::Router) -> Result<Server, DevnetError> {
+async fn listen(address: SocketAddr, router: Router) -> Result<Server, DevnetError> {
     Server::start(address, router)
         .await
         .map_err(|source| DevnetError::Listen { address, source })

@@ -63,22 +63,13 @@ pub enum StateFileError {
     },
 }
 
-/// A chain and how often it was started.
-pub(crate) struct Loaded {
-    pub(crate) chain: Chain,
-    pub(crate) starts: u64,
-}
-
-/// Reads the file; a new chain when there is none.
-pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<Loaded, StateFileError> {
+/// The chain of the file, or a new one when there is none, and how often it was started.
+pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64), StateFileError> {
     let owned = || path.to_owned();
     let text = match fs::read(path) {
         Ok(text) => text,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return Ok(Loaded {
-                chain: Chain::new(rules, seed),
-                starts: 1,
-            });
+            return Ok((Chain::new(rules, seed), 1));
         }
         Err(source) => {
             return Err(StateFileError::Io {
@@ -112,7 +103,7 @@ pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<Loaded, State
             path: owned(),
             source,
         })?;
-    Ok(Loaded { chain, starts })
+    Ok((chain, starts))
 }
 
 /// Replaces the file.

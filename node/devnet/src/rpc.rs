@@ -10,8 +10,9 @@ pub(crate) use http::answer_http;
 pub(crate) use params::{Params, read_address, read_hash, read_hex};
 pub(crate) use process::{Outcome, process, read_request, wrap};
 
-use std::future::Future;
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::{
@@ -19,16 +20,27 @@ use crate::{
     faults::{Endpoint, Faults},
 };
 
+/// Which interface answers, and how.
+pub(crate) struct Interface {
+    pub(crate) endpoint: Endpoint,
+    /// Which of several daemons or wallets.
+    pub(crate) index: usize,
+    pub(crate) dialect: Mutex<Dialect>,
+    pub(crate) faults: Arc<Faults>,
+}
+
 /// One interface with its methods.
 pub(crate) trait Service: Send + Sync + 'static {
-    /// Which interface this is, for the faults.
-    fn endpoint(&self) -> Endpoint;
-    /// Which of several daemons or wallets.
-    fn index(&self) -> usize;
-    /// The words it answers in.
-    fn dialect(&self) -> Dialect;
-    /// The faults to suffer.
-    fn faults(&self) -> &Faults;
+    fn interface(&self) -> &Interface;
+
+    fn dialect(&self) -> Dialect {
+        *self.interface().dialect.lock()
+    }
+
+    fn set_dialect(&self, dialect: Dialect) {
+        *self.interface().dialect.lock() = dialect;
+    }
+
     /// Carries out one call.
     fn call(
         &self,

@@ -24,25 +24,21 @@ use crate::{
     chain::Chain,
     config::DevnetConfig,
     daemon::Daemon,
-    dialect::Dialect,
-    faults::{Endpoint, Faults},
     key::{wallet_key, wallet_signing_key},
-    rpc::{Params, RpcError, Service},
+    rpc::{Interface, Params, RpcError, Service},
     transaction::{NATIVE_ASSET, address_text},
 };
 
 /// A wallet of the configured key.
 pub(crate) struct Wallet {
-    index: usize,
+    interface: Interface,
     key: [u8; 32],
     network: Network,
-    username: String,
-    password: String,
+    /// `user:password`, as Basic authentication has it.
+    credentials: String,
     daemon: Arc<Daemon>,
     signing_key: SigningKey,
     is_offline: AtomicBool,
-    dialect: Mutex<Dialect>,
-    faults: Arc<Faults>,
     cache: Mutex<Option<Cache>>,
 }
 
@@ -60,22 +56,18 @@ struct BalanceParams {
 
 impl Wallet {
     pub(crate) fn new(
-        index: usize,
+        interface: Interface,
         config: &DevnetConfig,
         daemon: Arc<Daemon>,
-        faults: Arc<Faults>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            index,
+            interface,
             key: wallet_key(&config.wallet_seed),
             signing_key: wallet_signing_key(&config.wallet_seed),
             network: config.network,
-            username: config.wallet_username.clone(),
-            password: config.wallet_password.clone(),
+            credentials: format!("{}:{}", config.wallet_username, config.wallet_password),
             daemon,
             is_offline: AtomicBool::new(false),
-            dialect: Mutex::new(config.dialect),
-            faults,
             cache: Mutex::new(None),
         })
     }
@@ -83,10 +75,6 @@ impl Wallet {
     /// Connects the wallet to its daemon or disconnects it.
     pub(crate) fn set_online(&self, is_online: bool) {
         self.is_offline.store(!is_online, Ordering::SeqCst);
-    }
-
-    pub(crate) fn set_dialect(&self, dialect: Dialect) {
-        *self.dialect.lock() = dialect;
     }
 
     /// Forgets what was built, as `clear_tx_cache` or a restart does.
@@ -142,20 +130,8 @@ impl Wallet {
 }
 
 impl Service for Wallet {
-    fn endpoint(&self) -> Endpoint {
-        Endpoint::Wallet
-    }
-
-    fn index(&self) -> usize {
-        self.index
-    }
-
-    fn dialect(&self) -> Dialect {
-        *self.dialect.lock()
-    }
-
-    fn faults(&self) -> &Faults {
-        &self.faults
+    fn interface(&self) -> &Interface {
+        &self.interface
     }
 
     async fn call(&self, method: &str, params: Params) -> Result<Value, RpcError> {

@@ -1,6 +1,7 @@
 //! Whether a submitted block joins the graph, and what it does there.
 
 use raftpool_chain::{BlockHeader, Hash};
+use raftpool_pow::Difficulty;
 
 use super::{Chain, MAX_TIPS, order::Unexecuted, template};
 
@@ -122,8 +123,8 @@ impl Chain {
         self.check_content(&header)?;
         let difficulty = self.difficulty_on(&header.tips);
         if let Proof::Hash(pow_hash) = proof
-            && !template::checked_difficulty(difficulty)
-                .is_some_and(|difficulty| difficulty.target().is_met_by(&pow_hash))
+            && !Difficulty::from_u128(difficulty)
+                .is_ok_and(|difficulty| difficulty.target().is_met_by(&pow_hash))
         {
             return Err(BlockRefusal::InvalidDifficulty);
         }
@@ -170,17 +171,9 @@ impl Chain {
     }
 
     fn check_place(&self, header: &BlockHeader) -> Result<(), BlockRefusal> {
-        let highest = header
-            .tips
-            .iter()
-            .map(|tip| self.height_of(tip))
-            .max()
-            .unwrap_or(0);
-        if header.height != highest + 1 {
-            return Err(BlockRefusal::InvalidHeight {
-                expected: highest + 1,
-                actual: header.height,
-            });
+        let (expected, actual) = (self.height_on(&header.tips), header.height);
+        if actual != expected {
+            return Err(BlockRefusal::InvalidHeight { expected, actual });
         }
         if header.height <= self.stable_height() {
             return Err(BlockRefusal::HeightIsStable);
@@ -245,16 +238,12 @@ impl Chain {
         let Some((best, others)) = tips.split_first() else {
             return 0;
         };
-        let own = self
-            .blocks
-            .get(best)
-            .map_or(0, |block| block.cumulative_difficulty);
         let beyond: u128 = self
             .past_beyond_best(best, others)
             .iter()
             .filter_map(|hash| self.blocks.get(hash))
             .map(|block| block.difficulty)
             .sum();
-        own + beyond
+        self.cumulative_of(best) + beyond
     }
 }

@@ -1,6 +1,8 @@
 //! Balances and nonces with their history by topoheight, so that any reorder can be undone.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::transaction::Payment;
 
 /// One entry of an account's nonce history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +70,14 @@ impl Accounts {
             .get(key)
             .and_then(|account| account.nonces.first())
             .is_some_and(|(at, _)| *at <= topoheight)
+    }
+
+    /// How many of the payees did not exist after the block at `topoheight`.
+    #[must_use]
+    pub fn count_new(&self, payments: &[Payment], topoheight: u64) -> usize {
+        let payees = payments.iter().map(|payment| payment.destination);
+        let new = payees.filter(|key| !self.is_registered_at(key, topoheight));
+        new.collect::<BTreeSet<_>>().len()
     }
 
     /// Every account: key, next nonce, balance.

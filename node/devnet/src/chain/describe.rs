@@ -1,7 +1,5 @@
 //! Blocks and transactions as the daemon describes them.
 
-use std::sync::Arc;
-
 use raftpool_chain::Hash;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -46,9 +44,9 @@ impl Chain {
             "miner": address_text(&header.miner_key, self.rules.network),
             "nonce": header.nonce,
             "timestamp": header.timestamp_ms,
-            "tips": texts(&header.tips),
+            "tips": header.tips,
             "total_size_in_bytes": self.size_of(block),
-            "txs_hashes": texts(&header.transactions),
+            "txs_hashes": header.transactions,
             "version": header.version,
         });
         if let Some(topoheight) = self.topoheight_of(hash)
@@ -83,31 +81,20 @@ impl Chain {
         if in_blocks.is_none() && waiting.is_none() {
             return None;
         }
-        let transaction: &Arc<Transaction> = self.transactions.get(hash)?;
+        let transaction = self.transactions.get(hash)?;
         let mut answer = transaction.to_json(self.rules.network);
-        let executed_in = self.executor_of(hash);
         if let Some(fee_paid_atomic) = self.told_fee_atomic(transaction) {
             let limit_atomic = transaction.draft.fee_limit_atomic;
             answer["fee_paid"] = json!(fee_paid_atomic);
             answer["fee_refund"] = json!(limit_atomic - fee_paid_atomic);
         }
-        answer["blocks"] = match in_blocks {
-            Some(blocks) => json!(texts(blocks)),
-            None => Value::Null,
-        };
-        answer["executed_in_block"] = json!(executed_in.map(|block| block.to_string()));
+        answer["blocks"] = json!(in_blocks);
+        answer["executed_in_block"] = json!(self.executor_of(hash));
         // Stored blocks are looked at first: what is in any block is never shown as waiting.
         let shown_waiting = waiting.filter(|_| in_blocks.is_none());
         answer["in_mempool"] = json!(shown_waiting.is_some());
         answer["first_seen"] = json!(shown_waiting.map(|waiting| waiting.first_seen_s));
         Some(answer)
-    }
-
-    /// Whether a transaction is executed in this very block.
-    #[must_use]
-    pub fn is_executed_in(&self, transaction: &Hash, block: &Hash) -> bool {
-        self.executor_of(transaction)
-            .is_some_and(|executor| executor == *block)
     }
 
     /// Every executed transaction in the order of execution.
@@ -177,8 +164,4 @@ impl Chain {
             .sum();
         block.header.encode().len() + carried
     }
-}
-
-fn texts(hashes: &[Hash]) -> Vec<String> {
-    hashes.iter().map(Hash::to_string).collect()
 }

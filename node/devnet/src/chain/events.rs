@@ -1,6 +1,6 @@
 //! What the daemon tells its subscribers.
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::{Chain, Hash};
 use crate::transaction::Transaction;
@@ -38,20 +38,6 @@ pub struct Event {
     pub body: Value,
 }
 
-impl Event {
-    pub(super) fn new(name: &'static str, fields: Value) -> Self {
-        let mut body = match fields {
-            Value::Object(fields) => fields,
-            _ => Map::new(),
-        };
-        body.insert("event".to_owned(), Value::from(name));
-        Self {
-            name,
-            body: Value::Object(body),
-        }
-    }
-}
-
 /// The figures whose changes are told.
 pub(super) struct Marks {
     height: u64,
@@ -72,8 +58,9 @@ impl Chain {
         }
     }
 
-    pub(super) fn tell(&mut self, name: &'static str, fields: Value) {
-        self.events.push(Event::new(name, fields));
+    pub(super) fn tell(&mut self, name: &'static str, mut body: Value) {
+        body["event"] = json!(name);
+        self.events.push(Event { name, body });
     }
 
     pub(super) fn tell_new_block(&mut self, hash: &Hash) {
@@ -85,11 +72,7 @@ impl Chain {
     }
 
     /// Tells subscribers that what to mine on has changed.
-    pub fn announce_template(&mut self) {
-        self.tell_new_template();
-    }
-
-    pub(super) fn tell_new_template(&mut self) {
+    pub fn tell_new_template(&mut self) {
         let work = self.next_work(super::DEV_KEY);
         self.tell("new_block_template", work.to_json());
     }

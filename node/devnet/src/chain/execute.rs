@@ -5,7 +5,7 @@ use std::sync::Arc;
 use raftpool_chain::Hash;
 use serde_json::json;
 
-use super::{Chain, DEV_KEY, Execution, Placed, mempool::Waiting, order::Unexecuted};
+use super::{Chain, DEV_KEY, Execution, Placed, order::Unexecuted};
 use crate::{
     emission,
     fees::{self, FEE_PER_KIB_ATOMIC},
@@ -90,16 +90,9 @@ impl Chain {
 
     fn return_to_mempool(&mut self, transaction: Arc<Transaction>) {
         let draft = &transaction.draft;
-        let is_taken = self
-            .mempool
-            .of_account(&draft.source)
-            .is_some_and(|nonces| nonces.contains_key(&draft.nonce));
-        if !is_taken && draft.nonce >= self.accounts.next_nonce(&draft.source) {
-            let first_seen_s = self.now_ms() / 1_000;
-            self.mempool.add(Waiting {
-                transaction,
-                first_seen_s,
-            });
+        let rival = self.mempool.with_nonce(&draft.source, draft.nonce);
+        if rival.is_none() && draft.nonce >= self.accounts.next_nonce(&draft.source) {
+            self.mempool.add(transaction, self.now_ms() / 1_000);
         }
     }
 
@@ -135,11 +128,8 @@ impl Chain {
         });
         self.executed_in.insert(hash, placed.hash);
         self.mempool.remove(&hash);
-        let fields = json!({
-            "block_hash": placed.hash.to_string(),
-            "topoheight": topoheight,
-            "tx_hash": hash.to_string(),
-        });
+        let fields =
+            json!({ "block_hash": placed.hash, "topoheight": topoheight, "tx_hash": hash });
         self.tell("transaction_executed", fields);
     }
 

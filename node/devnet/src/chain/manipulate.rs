@@ -5,7 +5,7 @@ use std::sync::Arc;
 use raftpool_chain::{BlockHeader, Hash};
 use rand::{SeedableRng, rngs::StdRng};
 
-use super::{BlockRefusal, Chain, Proof, Work, order::Unexecuted};
+use super::{BlockRefusal, Chain, Proof, order::Unexecuted, template::Work};
 use crate::{
     fees,
     transaction::{Draft, Payment, Purpose, Transaction},
@@ -109,11 +109,7 @@ impl Chain {
     /// # Errors
     /// When the best block is stable or the block breaks a rule.
     pub fn produce_beside_top(&mut self, miner_key: [u8; 32]) -> Result<Hash, ManipulationError> {
-        let top = self.top_hash();
-        let tips = self
-            .block(&top)
-            .map(|block| block.header.tips.clone())
-            .unwrap_or_default();
+        let tips = self.tips_of(&self.top_hash()).to_vec();
         let work = self.work_on(tips, Vec::new(), miner_key);
         self.add_work(work)
     }
@@ -193,7 +189,7 @@ impl Chain {
             return Err(ManipulationError::ReorderTooDeep { depth, maximum });
         }
         let first_height = height - depth + 1;
-        let fork_tips = self
+        let mut tips = self
             .order
             .iter()
             .rev()
@@ -202,7 +198,6 @@ impl Chain {
             .map(|block| block.header.tips.clone())
             .unwrap_or_default();
         let mut hashes = Vec::new();
-        let mut tips = fork_tips;
         // Blocks merged into the old branch count as its work, so one height more may not be enough.
         while hashes.last().is_none_or(|last| *last != self.top_hash()) {
             let work = self.work_on(tips, Vec::new(), miner_key);
@@ -231,12 +226,7 @@ impl Chain {
             Purpose::Transfers,
             payment,
         )?;
-        let waiting = self
-            .mempool
-            .of_account(&source)
-            .and_then(|nonces| nonces.get(&nonce))
-            .copied();
-        if let Some(hash) = waiting {
+        if let Some(hash) = self.mempool.with_nonce(&source, nonce) {
             self.mempool.remove(&hash);
         }
         self.add_waiting(Arc::clone(&transaction));
@@ -256,10 +246,7 @@ impl Chain {
         let waiting = self.mempool.of_account(&source);
         let last = waiting.and_then(|nonces| nonces.keys().next_back());
         let nonce = last.map_or_else(|| self.accounts.next_nonce(&source), |last| last + 1);
-        let available_atomic = self
-            .accounts
-            .balance_atomic(&source)
-            .saturating_sub(self.mempool.spent_by_atomic(&source));
+        let available_atomic = self.available_atomic(&source);
         let transaction = self.write((source, nonce), available_atomic, purpose, payment)?;
         self.add_waiting(Arc::clone(&transaction));
         Ok(transaction.hash)
@@ -343,14 +330,8 @@ impl Chain {
             .copied()
             .collect();
         for candidate in above {
-            let stands_on_it = self.blocks.get(&candidate).is_some_and(|block| {
-                block
-                    .header
-                    .tips
-                    .iter()
-                    .any(|tip| self.abandoned.contains(tip))
-            });
-            if stands_on_it {
+            let tips = self.tips_of(&candidate);
+            if tips.iter().any(|tip| self.abandoned.contains(tip)) {
                 self.abandoned.insert(candidate);
             }
         }
@@ -377,14 +358,8 @@ impl Chain {
     fn forget_headless_blocks(&mut self) {
         let by_height: Vec<Hash> = self.by_height.values().flatten().copied().collect();
         for hash in by_height {
-            let is_headless = self.blocks.get(&hash).is_some_and(|block| {
-                block
-                    .header
-                    .tips
-                    .iter()
-                    .any(|tip| !self.blocks.contains_key(tip))
-            });
-            if is_headless {
+            let tips = self.tips_of(&hash);
+            if tips.iter().any(|tip| !self.blocks.contains_key(tip)) {
                 self.forget_block(&hash);
             }
         }

@@ -38,6 +38,11 @@ impl Mempool {
         self.by_account.get(key)
     }
 
+    /// The waiting transaction of an account that has this nonce.
+    pub(super) fn with_nonce(&self, key: &[u8; 32], nonce: u64) -> Option<Hash> {
+        self.of_account(key)?.get(&nonce).copied()
+    }
+
     /// Every waiting transaction, each account's in the order of their nonces.
     pub fn iter(&self) -> impl Iterator<Item = &Waiting> {
         self.by_account
@@ -63,13 +68,16 @@ impl Mempool {
             .sum()
     }
 
-    pub(super) fn add(&mut self, waiting: Waiting) {
-        let transaction = &waiting.transaction;
+    pub(super) fn add(&mut self, transaction: Arc<Transaction>, first_seen_s: u64) {
         self.by_account
             .entry(transaction.draft.source)
             .or_default()
             .insert(transaction.draft.nonce, transaction.hash);
-        self.by_hash.insert(transaction.hash, waiting);
+        let waiting = Waiting {
+            transaction,
+            first_seen_s,
+        };
+        self.by_hash.insert(waiting.transaction.hash, waiting);
     }
 
     pub(super) fn remove(&mut self, hash: &Hash) -> Option<Waiting> {

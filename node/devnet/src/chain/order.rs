@@ -52,7 +52,9 @@ impl Chain {
 
     /// Brings order, execution, stability, tips and mempool in line with the graph.
     pub(super) fn reorganize(&mut self, unexecuted: Unexecuted) {
-        let Some(best) = self.best_tip() else { return };
+        let Some(&best) = self.usable_tips().first() else {
+            return;
+        };
         let wanted = self.order_above_stable(best);
         let first = self.stable_topoheight as usize + 1;
         let kept = wanted
@@ -100,20 +102,9 @@ impl Chain {
 
     /// The tips a block may stand on, best first.
     pub(super) fn usable_tips(&self) -> Vec<Hash> {
-        let is_usable =
-            |tip: &Hash| !self.abandoned.contains(tip) && !self.stands_below_stable(&[*tip]);
-        let mut tips: Vec<Hash> = self
-            .tips
-            .iter()
-            .filter(|tip| is_usable(tip))
-            .copied()
-            .collect();
-        self.sort_best_first(&mut tips);
+        let mut tips = self.tips();
+        tips.retain(|tip| !self.abandoned.contains(tip) && !self.stands_below_stable(&[*tip]));
         tips
-    }
-
-    fn best_tip(&self) -> Option<Hash> {
-        self.usable_tips().first().copied()
     }
 
     fn is_sync(&self, topoheight: u64, top_height: u64) -> bool {
@@ -176,10 +167,7 @@ impl Chain {
     fn tell_orphans(&mut self, removed: &[(u64, super::Placed)]) {
         for (old_topoheight, placed) in removed {
             if !self.topoheights.contains_key(&placed.hash) {
-                let fields = json!({
-                    "block_hash": placed.hash.to_string(),
-                    "old_topoheight": old_topoheight,
-                });
+                let fields = json!({ "block_hash": placed.hash, "old_topoheight": old_topoheight });
                 self.tell("block_orphaned", fields);
             }
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use raftpool_chain::Hash;
 
-use super::{Chain, mempool::Waiting};
+use super::Chain;
 use crate::{
     fees,
     transaction::{Purpose, Transaction},
@@ -115,10 +115,7 @@ impl Chain {
         let first_seen_s = self.now_ms() / 1_000;
         self.transactions
             .insert(transaction.hash, Arc::clone(&transaction));
-        self.mempool.add(Waiting {
-            transaction: Arc::clone(&transaction),
-            first_seen_s,
-        });
+        self.mempool.add(Arc::clone(&transaction), first_seen_s);
         self.tell_added_to_mempool(&transaction, first_seen_s);
         self.tell_new_template();
     }
@@ -195,12 +192,7 @@ impl Chain {
         if !transaction.signature_is_valid() {
             return Err(TransactionRefusal::InvalidSignature);
         }
-        let waiting_atomic = self.mempool.spent_by_atomic(&draft.source);
-        let available_atomic = self
-            .accounts
-            .balance_atomic(&draft.source)
-            .saturating_sub(waiting_atomic);
-        if available_atomic < draft.reserved_atomic() {
+        if self.available_atomic(&draft.source) < draft.reserved_atomic() {
             return Err(TransactionRefusal::InvalidProof);
         }
         Ok(())
@@ -237,14 +229,8 @@ impl Chain {
             return fees::minimum_fee_atomic(size, 0, 0, per_kib_atomic);
         }
         let payments = &transaction.draft.payments;
-        let mut new_accounts: Vec<[u8; 32]> = payments
-            .iter()
-            .map(|payment| payment.destination)
-            .filter(|key| !self.accounts.is_registered_at(key, self.topoheight()))
-            .collect();
-        new_accounts.sort_unstable();
-        new_accounts.dedup();
-        fees::minimum_fee_atomic(size, payments.len(), new_accounts.len(), per_kib_atomic)
+        let new_accounts = self.accounts.count_new(payments, self.topoheight());
+        fees::minimum_fee_atomic(size, payments.len(), new_accounts, per_kib_atomic)
     }
 }
 

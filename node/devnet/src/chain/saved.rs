@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{BlockHeader, Hash, Network};
+use raftpool_chain::{BlockHeader, Hash};
 use serde::{Deserialize, Serialize};
 
-use super::{Chain, Rules, mempool::Waiting};
+use super::{Chain, Rules};
 use crate::{fees::FEE_PER_KIB_ATOMIC, transaction::Transaction};
 
 /// The part of a chain that has to be kept.
@@ -170,11 +170,7 @@ impl Chain {
     fn restore_waiting(&mut self, saved: &SavedChain) {
         for waiting in &saved.mempool {
             if let Some(transaction) = self.transactions.get(&waiting.hash) {
-                let transaction = Arc::clone(transaction);
-                self.mempool.add(Waiting {
-                    transaction,
-                    first_seen_s: waiting.first_seen_s,
-                });
+                self.mempool.add(transaction.clone(), waiting.first_seen_s);
             }
         }
         let waiting = &self.mempool;
@@ -201,10 +197,8 @@ impl SavedBlock {
 }
 
 fn check_network(rules: &Rules, saved: &SavedChain) -> Result<(), SavedError> {
-    let name = |network: &str, algorithm: &str| format!("{network} with {algorithm}");
-    let network: Network = rules.network;
-    let wanted = name(&network.to_string(), &rules.algorithm.to_string());
-    let saved = name(&saved.network, &saved.algorithm);
+    let wanted = format!("{} with {}", rules.network, rules.algorithm);
+    let saved = format!("{} with {}", saved.network, saved.algorithm);
     if saved == wanted {
         Ok(())
     } else {

@@ -1,7 +1,6 @@
 //! What the next block looks like: its tips, its difficulty, its transactions.
 
 use raftpool_chain::{BlockHeader, Hash};
-use raftpool_pow::Difficulty;
 use rand::RngCore;
 use serde_json::{Value, json};
 
@@ -81,11 +80,7 @@ impl Chain {
         miner_key: [u8; 32],
     ) -> Work {
         self.sort_best_first(&mut tips);
-        let height = tips
-            .iter()
-            .map(|tip| self.height_of(tip))
-            .max()
-            .map_or(0, |height| height + 1);
+        let height = self.height_on(&tips);
         let mut extra_nonce = [0; 32];
         self.random.fill_bytes(&mut extra_nonce);
         let header = BlockHeader {
@@ -98,12 +93,23 @@ impl Chain {
             miner_key,
             tips,
         };
+        self.work_of(header)
+    }
+
+    /// A header with what it has to meet.
+    pub fn work_of(&self, header: BlockHeader) -> Work {
         Work {
             difficulty: self.difficulty_on(&header.tips),
             algorithm: self.rules.algorithm,
             topoheight: self.topoheight(),
             header,
         }
+    }
+
+    /// Height of a block on these tips.
+    pub(super) fn height_on(&self, tips: &[Hash]) -> u64 {
+        let highest = tips.iter().map(|tip| self.height_of(tip)).max();
+        highest.map_or(0, |height| height + 1)
     }
 
     /// Difficulty of a block on these tips.
@@ -203,11 +209,7 @@ impl Chain {
         let mut oldest = best;
         let mut count = 0_u64;
         while count < RETARGET_BLOCKS
-            && let Some(parent) = oldest
-                .header
-                .tips
-                .first()
-                .and_then(|tip| self.blocks.get(tip))
+            && let Some(parent) = oldest.header.tips.first().and_then(|tip| self.block(tip))
             && parent.header.height > 0
         {
             oldest = parent;
@@ -234,9 +236,4 @@ impl Chain {
 /// Whether a tip's difficulty is near enough to the best one's to be merged with it.
 pub(super) fn is_near(difficulty: u128, best: u128) -> bool {
     difficulty.saturating_mul(100) > best.saturating_mul(TIP_DIFFICULTY_PERCENT)
-}
-
-/// The difficulty as the proof of work wants it.
-pub(super) fn checked_difficulty(difficulty: u128) -> Option<Difficulty> {
-    Difficulty::from_u128(difficulty).ok()
 }

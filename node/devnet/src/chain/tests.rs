@@ -166,48 +166,21 @@ fn block_that_breaks_a_rule_is_refused() {
     assert_eq!(refusal.kind(), "INVALID_BLOCK_HEIGHT_STABLE_HEIGHT");
 
     let good = chain.next_work(key(1)).header;
-    let check = |chain: &mut Chain, change: &dyn Fn(&mut raftpool_chain::BlockHeader)| {
+    let mut refused = |kind: &str, change: fn(&mut BlockHeader)| {
         let mut header = good.clone();
         change(&mut header);
-        chain
-            .add_block(header, Proof::Hash([0xff; 32]))
-            .unwrap_err()
-            .kind()
+        let added = chain.add_block(header, Proof::Hash([0xff; 32]));
+        assert_eq!(added.unwrap_err().kind(), kind);
     };
-    assert_eq!(check(&mut chain, &|_| {}), "INVALID_DIFFICULTY");
-    assert_eq!(
-        check(&mut chain, &|header| header.timestamp_ms += 600_000),
-        "TIMESTAMP_IS_IN_FUTURE"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.timestamp_ms = 1),
-        "TIMESTAMP_IS_LESS_THAN_PARENT"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.height += 1),
-        "INVALID_BLOCK_HEIGHT"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.version = 1),
-        "INVALID_BLOCK_VERSION"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.tips.clear()),
-        "INVALID_TIPS_COUNT"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.tips = vec![Hash([1; 32])]),
-        "INVALID_TIPS_NOT_FOUND"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.transactions =
-            vec![Hash([1; 32])]),
-        "TX_NOT_FOUND"
-    );
-    assert_eq!(
-        check(&mut chain, &|header| header.miner_key = [0; 32]),
-        "INVALID_PUBLIC_KEY"
-    );
+    refused("INVALID_DIFFICULTY", |_| {});
+    refused("TIMESTAMP_IS_IN_FUTURE", |it| it.timestamp_ms += 600_000);
+    refused("TIMESTAMP_IS_LESS_THAN_PARENT", |it| it.timestamp_ms = 1);
+    refused("INVALID_BLOCK_HEIGHT", |it| it.height += 1);
+    refused("INVALID_BLOCK_VERSION", |it| it.version = 1);
+    refused("INVALID_TIPS_COUNT", |it| it.tips.clear());
+    refused("INVALID_TIPS_NOT_FOUND", |it| it.tips = vec![Hash([1; 32])]);
+    refused("TX_NOT_FOUND", |it| it.transactions = vec![Hash([1; 32])]);
+    refused("INVALID_PUBLIC_KEY", |it| it.miner_key = [0; 32]);
 }
 
 #[test]

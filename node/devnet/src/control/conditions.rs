@@ -7,6 +7,7 @@ use crate::{
     dialect::Dialect,
     fees::FEE_PER_KIB_ATOMIC,
     key::wallet_key,
+    rpc::Service,
     transaction::{Payment, Purpose},
 };
 
@@ -50,7 +51,7 @@ impl Control {
         let per_kib_atomic = per_kib_atomic.max(FEE_PER_KIB_ATOMIC);
         self.chain(|chain| {
             chain.rules.fee_per_kib_atomic = per_kib_atomic;
-            chain.announce_template();
+            chain.tell_new_template();
         });
     }
 

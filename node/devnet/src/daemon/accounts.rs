@@ -36,68 +36,47 @@ struct Registered {
 }
 
 impl Daemon {
-    pub(super) fn call_accounts(&self, method: &str, params: &Params) -> Called {
-        let params = params.clone();
+    pub(super) fn call_accounts(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
         let key = |address: &str| read_address(address, self.network);
-        let answer = match method {
-            "validate_address" => params.read().and_then(|params: ByAddress| {
-                key(&params.address).map(|_| json!({ "is_integrated": false, "is_valid": true }))
-            }),
-            "extract_key_from_address" => params.read().and_then(|params: Extract| {
-                let key = key(&params.address)?;
-                Ok(if params.as_hex {
-                    json!({ "hex": hex::encode(key) })
-                } else {
-                    json!({ "bytes": key })
-                })
-            }),
-            "get_nonce" => params.read().and_then(|params: ByAddress| {
-                let key = key(&params.address)?;
-                self.with_chain(|chain| {
-                    let version = chain.accounts().nonce(&key);
-                    let topoheight = version.map(|version| version.topoheight);
-                    let mut answer = show(version, "Error while retrieving nonce")?;
-                    answer["topoheight"] = json!(topoheight);
-                    Ok(answer)
-                })
-            }),
-            "get_nonce_at_topoheight" => params.read().and_then(|params: AtTopoheight| {
-                let key = key(&params.address)?;
-                self.with_chain(|chain| {
-                    let version = chain.accounts().nonce_at(&key, params.topoheight);
-                    show(version, "Error while retrieving nonce at exact topo height")
-                })
-            }),
-            "has_nonce" => params
-                .read()
-                .and_then(|params: ByAddress| self.exists(&params.address)),
-            "has_balance" => params
-                .read()
-                .and_then(|params: ByAddress| self.exists(&params.address)),
-            "is_account_registered" => params.read().and_then(|params: Registered| {
-                let key = key(&params.address)?;
-                Ok(self.with_chain(|chain| {
-                    let top = chain.topoheight();
-                    let at = if params.in_stable_height {
-                        chain.stable_topoheight()
-                    } else {
-                        top
-                    };
-                    json!(chain.accounts().is_registered_at(&key, at))
-                }))
-            }),
-            "get_mempool_cache" => params.read().and_then(|params: ByAddress| {
-                let key = key(&params.address)?;
-                self.with_chain(|chain| mempool_cache(chain, &key))
-            }),
-            _ => return None,
-        };
-        Some(answer)
-    }
-
-    fn exists(&self, address: &str) -> Result<Value, RpcError> {
-        let key = read_address(address, self.network)?;
-        Ok(self.with_chain(|chain| json!({ "exist": chain.accounts().nonce(&key).is_some() })))
+        let account = || key(&params.read::<ByAddress>()?.address);
+        let accounts = chain.accounts();
+        Ok(Some(match method {
+            "validate_address" => {
+                account()?;
+                json!({ "is_integrated": false, "is_valid": true })
+            }
+            "extract_key_from_address" => {
+                let Extract { address, as_hex } = params.read()?;
+                match as_hex {
+                    true => json!({ "hex": hex::encode(key(&address)?) }),
+                    false => json!({ "bytes": key(&address)? }),
+                }
+            }
+            "get_nonce" => {
+                let version = accounts.nonce(&account()?);
+                let mut answer = show(version, "Error while retrieving nonce")?;
+                answer["topoheight"] = json!(version.map(|version| version.topoheight));
+                answer
+            }
+            "get_nonce_at_topoheight" => {
+                let params: AtTopoheight = params.read()?;
+                let version = accounts.nonce_at(&key(&params.address)?, params.topoheight);
+                show(version, "Error while retrieving nonce at exact topo height")?
+            }
+            "has_nonce" | "has_balance" => {
+                json!({ "exist": accounts.nonce(&account()?).is_some() })
+            }
+            "is_account_registered" => {
+                let params: Registered = params.read()?;
+                let at = match params.in_stable_height {
+                    true => chain.stable_topoheight(),
+                    false => chain.topoheight(),
+                };
+                json!(accounts.is_registered_at(&key(&params.address)?, at))
+            }
+            "get_mempool_cache" => mempool_cache(chain, &account()?)?,
+            _ => return Ok(None),
+        }))
     }
 }
 
@@ -116,10 +95,7 @@ fn mempool_cache(chain: &Chain, key: &[u8; 32]) -> Result<Value, RpcError> {
         .mempool()
         .of_account(key)
         .ok_or_else(|| RpcError::unspecified("Account not found while retrieving mempool cache"))?;
-    let left = chain
-        .accounts()
-        .balance_atomic(key)
-        .saturating_sub(chain.mempool().spent_by_atomic(key));
+    let left = chain.available_atomic(key);
     // The real one is an encrypted number; nobody can read that either.
     let sealed = |part: &str| *blake3::hash(format!("{part} {left}").as_bytes()).as_bytes();
     Ok(json!({
@@ -127,6 +103,6 @@ fn mempool_cache(chain: &Chain, key: &[u8; 32]) -> Result<Value, RpcError> {
         "max": waiting.keys().next_back(),
         "min": waiting.keys().next(),
         "multisig": null,
-        "txs": waiting.values().map(ToString::to_string).collect::<Vec<_>>(),
+        "txs": waiting.values().collect::<Vec<_>>(),
     }))
 }

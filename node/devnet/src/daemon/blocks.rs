@@ -51,53 +51,43 @@ struct Range {
 }
 
 impl Daemon {
-    pub(super) fn call_blocks(&self, method: &str, params: &Params) -> Called {
-        let params = params.clone();
+    pub(super) fn call_blocks(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
         let answer = match method {
-            "get_top_block" => params.read_or_default().and_then(|params: TopParams| {
-                self.with_chain(|chain| show(chain, &chain.top_hash(), params.include_txs))
-            }),
-            "get_block_by_hash" => params.read().and_then(|params: ByHash| {
-                let hash = read_hash(&params.hash)?;
-                self.with_chain(|chain| show(chain, &hash, params.include_txs))
-            }),
-            "get_blocks_at_height" => params.read().map(|params: AtHeight| {
-                self.with_chain(|chain| at_height(chain, params.height, params.include_txs))
-            }),
-            "get_block_at_topoheight" => params.read().and_then(|params: AtTopoheight| {
-                self.with_chain(|chain| {
-                    let hash = hash_at(chain, params.topoheight)?;
-                    show(chain, &hash, params.include_txs)
-                })
-            }),
-            "get_blocks_range_by_topoheight" => params.read().and_then(|range: Range| {
-                self.with_chain(|chain| {
-                    let range = check(&range, chain.topoheight(), RANGE_LIMIT)?;
-                    range
-                        .map(|topoheight| show(chain, &hash_at(chain, topoheight)?, false))
-                        .collect()
-                })
-            }),
-            "get_blocks_range_by_height" => params.read().and_then(|range: Range| {
-                self.with_chain(|chain| {
-                    let mut range = check(&range, chain.height(), RANGE_LIMIT)?;
-                    let hashes = range
-                        .by_ref()
-                        .flat_map(|height| chain.blocks_at_height(height));
-                    hashes.map(|hash| show(chain, hash, false)).collect()
-                })
-            }),
-            "get_dag_order" => params.read_or_default().and_then(|range: Range| {
-                self.with_chain(|chain| {
-                    let range = check(&range, chain.topoheight(), ORDER_LIMIT)?;
-                    range
-                        .map(|topoheight| Ok(json!(hash_at(chain, topoheight)?.to_string())))
-                        .collect()
-                })
-            }),
-            _ => return None,
+            "get_top_block" => {
+                let params: TopParams = params.read_or_default()?;
+                show(chain, &chain.top_hash(), params.include_txs)
+            }
+            "get_block_by_hash" => {
+                let params: ByHash = params.read()?;
+                show(chain, &read_hash(&params.hash)?, params.include_txs)
+            }
+            "get_blocks_at_height" => {
+                let params: AtHeight = params.read()?;
+                let blocks = chain.blocks_at_height(params.height).iter();
+                blocks
+                    .map(|hash| show(chain, hash, params.include_txs))
+                    .collect()
+            }
+            "get_block_at_topoheight" => {
+                let params: AtTopoheight = params.read()?;
+                let hash = hash_at(chain, params.topoheight)?;
+                show(chain, &hash, params.include_txs)
+            }
+            "get_blocks_range_by_topoheight" => {
+                check(&params.read()?, chain.topoheight(), RANGE_LIMIT)?
+                    .map(|topoheight| show(chain, &hash_at(chain, topoheight)?, false))
+                    .collect()
+            }
+            "get_blocks_range_by_height" => check(&params.read()?, chain.height(), RANGE_LIMIT)?
+                .flat_map(|height| chain.blocks_at_height(height))
+                .map(|hash| show(chain, hash, false))
+                .collect(),
+            "get_dag_order" => check(&params.read_or_default()?, chain.topoheight(), ORDER_LIMIT)?
+                .map(|topoheight| Ok(json!(hash_at(chain, topoheight)?)))
+                .collect(),
+            _ => return Ok(None),
         };
-        Some(answer)
+        answer.map(Some)
     }
 }
 
@@ -107,13 +97,6 @@ fn show(chain: &Chain, hash: &Hash, include_transactions: bool) -> Result<Value,
             "Error while retrieving block by hash: {hash} not found"
         ))
     })
-}
-
-fn at_height(chain: &Chain, height: u64, include_transactions: bool) -> Value {
-    let blocks = chain.blocks_at_height(height).iter();
-    blocks
-        .filter_map(|hash| chain.block_json(hash, include_transactions))
-        .collect()
 }
 
 fn hash_at(chain: &Chain, topoheight: u64) -> Result<Hash, RpcError> {

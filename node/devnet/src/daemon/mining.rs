@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{Called, Daemon};
 use crate::{
-    chain::{Chain, Work},
+    chain::Chain,
     rpc::{Params, RpcError, read_address, read_hex},
 };
 
@@ -35,22 +35,28 @@ struct RewindParams {
 }
 
 impl Daemon {
-    pub(super) fn call_mining(&self, method: &str, params: &Params) -> Called {
-        let params = params.clone();
-        let answer = match method {
-            "get_block_template" => params.read().and_then(|params: TemplateParams| {
-                let key = read_address(&params.address, self.network)?;
-                Ok(self.with_chain(|chain| chain.next_work(key)).to_json())
-            }),
-            "get_miner_work" => params
-                .read()
-                .and_then(|params: WorkParams| self.miner_work(&params)),
-            "rewind_chain" => params.read().and_then(|params: RewindParams| {
-                self.with_chain(|chain| rewind(chain, params.count))
-            }),
-            _ => return None,
-        };
-        Some(answer)
+    pub(super) fn call_mining(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+        Ok(Some(match method {
+            "get_block_template" => {
+                let TemplateParams { address } = params.read()?;
+                let key = read_address(&address, self.network)?;
+                chain.next_work(key).to_json()
+            }
+            "get_miner_work" => {
+                let WorkParams { template, address } = params.read()?;
+                let mut header = read_template(&template)?;
+                if let Some(address) = address {
+                    header.miner_key = read_address(&address, self.network)?;
+                }
+                chain.work_of(header).to_miner_json()
+            }
+            "rewind_chain" => {
+                let RewindParams { count } = params.read()?;
+                chain.rewind(count, false).map_err(RpcError::unspecified)?;
+                json!({ "topoheight": chain.topoheight(), "txs": [] })
+            }
+            _ => return Ok(None),
+        }))
     }
 
     pub(super) async fn submit_block(&self, params: Params) -> Result<Value, RpcError> {
@@ -61,22 +67,6 @@ impl Daemon {
         }
         self.submit_header(header).await?;
         Ok(json!(true))
-    }
-
-    fn miner_work(&self, params: &WorkParams) -> Result<Value, RpcError> {
-        let mut header = read_template(&params.template)?;
-        if let Some(address) = &params.address {
-            header.miner_key = read_address(address, self.network)?;
-        }
-        Ok(self.with_chain(|chain| {
-            let work = Work {
-                difficulty: chain.difficulty_on(&header.tips),
-                algorithm: chain.rules.algorithm,
-                topoheight: chain.topoheight(),
-                header,
-            };
-            work.to_miner_json()
-        }))
     }
 }
 
@@ -91,9 +81,4 @@ fn read_work(text: &str) -> Result<MinerWork, RpcError> {
         .try_into()
         .map_err(|_| RpcError::unspecified("Invalid miner work: Invalid size"))?;
     Ok(MinerWork::from_bytes(&bytes))
-}
-
-fn rewind(chain: &mut Chain, count: u64) -> Result<Value, RpcError> {
-    chain.rewind(count, false).map_err(RpcError::unspecified)?;
-    Ok(json!({ "topoheight": chain.topoheight(), "txs": [] }))
 }

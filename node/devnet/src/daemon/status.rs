@@ -10,35 +10,33 @@ use crate::{
 };
 
 impl Daemon {
-    pub(super) fn call_status(&self, method: &str, params: &Params) -> Called {
-        let answer: fn(&Self, &Chain) -> Result<Value, RpcError> = match method {
-            "get_version" => |daemon, _| Ok(json!(daemon.dialect().version())),
-            "get_info" => |daemon, chain| Ok(daemon.info(chain)),
-            "get_height" => |_, chain| Ok(json!(chain.height())),
-            "get_topoheight" => |_, chain| Ok(json!(chain.topoheight())),
-            "get_stable_height" => |_, chain| Ok(json!(chain.stable_height())),
-            "get_stable_topoheight" => |_, chain| Ok(json!(chain.stable_topoheight())),
-            "get_difficulty" => |_, chain| Ok(difficulty(chain)),
-            "get_tips" => |_, chain| {
-                Ok(json!(
-                    chain
-                        .tips()
-                        .iter()
-                        .map(ToString::to_string)
-                        .collect::<Vec<_>>()
-                ))
-            },
-            "get_hard_forks" => |_, chain| Ok(hard_forks(chain)),
-            "get_dev_fee_thresholds" => |_, _| Ok(dev_fee_thresholds()),
-            "get_size_on_disk" => |_, _| Ok(json!({ "size_bytes": 0, "size_formatted": "0 B" })),
-            "count_accounts" => |_, chain| Ok(json!(chain.accounts().len())),
-            "p2p_status" => |daemon, chain| daemon.p2p_status(chain.topoheight()),
-            _ => return None,
+    pub(super) fn call_status(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+        let fee = chain.rules.fee_per_kib_atomic;
+        let answer = match method {
+            "get_version" => json!(self.dialect().version()),
+            "get_info" => self.info(chain),
+            "get_height" => json!(chain.height()),
+            "get_topoheight" => json!(chain.topoheight()),
+            "get_stable_height" => json!(chain.stable_height()),
+            "get_stable_topoheight" => json!(chain.stable_topoheight()),
+            "get_difficulty" => difficulty(chain),
+            "get_tips" => json!(chain.tips()),
+            "get_hard_forks" => hard_forks(chain),
+            "get_dev_fee_thresholds" => dev_fee_thresholds(),
+            "get_size_on_disk" => json!({ "size_bytes": 0, "size_formatted": "0 B" }),
+            "count_accounts" => json!(chain.accounts().len()),
+            "count_transactions" => json!(chain.executed_count()),
+            "get_estimated_fee_per_kb" => {
+                json!({ "fee_per_kb": fee, "predicated_fee_per_kb": fee })
+            }
+            "get_estimated_fee_rates" => {
+                json!({ "default": fee, "high": fee, "low": fee, "medium": fee })
+            }
+            "p2p_status" => params.none().and(self.p2p_status(chain.topoheight()))?,
+            _ => return Ok(None),
         };
-        Some(params.none().and_then(|()| {
-            let view = self.view();
-            view.with(|chain| answer(self, chain))
-        }))
+        params.none()?;
+        Ok(Some(answer))
     }
 
     fn p2p_status(&self, our_topoheight: u64) -> Result<Value, RpcError> {
@@ -63,7 +61,7 @@ impl Daemon {
             "median_topoheight": median_topoheight,
             "our_topoheight": our_topoheight,
             "peer_count": peers,
-            "peer_id": self.index,
+            "peer_id": self.interface.index,
             "tag": null,
         }))
     }

@@ -21,12 +21,12 @@ impl Params {
     }
 
     /// For methods with parameters.
-    pub(crate) fn read<T: DeserializeOwned>(self) -> Result<T, RpcError> {
-        serde_json::from_value(self.0).map_err(RpcError::invalid_params)
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, RpcError> {
+        T::deserialize(&self.0).map_err(RpcError::invalid_params)
     }
 
     /// For methods all of whose parameters are optional.
-    pub(crate) fn read_or_default<T: DeserializeOwned + Default>(self) -> Result<T, RpcError> {
+    pub(crate) fn read_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, RpcError> {
         if self.0.is_null() {
             Ok(T::default())
         } else {

@@ -22,7 +22,7 @@ pub(crate) enum Outcome {
 }
 
 /// What becomes of one call.
-pub(crate) type Reply = Result<Result<Value, RpcError>, Outcome>;
+type Reply = Result<Result<Value, RpcError>, Outcome>;
 
 /// A well-formed call.
 #[derive(Debug, Clone)]
@@ -104,15 +104,9 @@ pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect
 }
 
 /// Carries out a call, suffering the fault that was ordered for it.
-pub(crate) async fn call_with_faults<S: Service>(
-    service: &S,
-    method: &str,
-    params: Params,
-) -> Reply {
-    let Some(fault) = service
-        .faults()
-        .strike(service.endpoint(), service.index(), method)
-    else {
+async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params) -> Reply {
+    let own = service.interface();
+    let Some(fault) = own.faults.strike(own.endpoint, own.index, method) else {
         return Ok(service.call(method, params).await);
     };
     tracing::debug!(method, kind = ?fault.kind, "suffering an ordered fault");

@@ -158,27 +158,20 @@ impl Wallet {
     /// Balance of the reference, less what was spent since.
     fn stable_balance(&self, chain: &Chain) -> u64 {
         let accounts = chain.accounts();
-        let waiting = chain.mempool().spent_by_atomic(&self.key);
-        let top = accounts.balance_atomic(&self.key).saturating_sub(waiting);
-        accounts
-            .balance_at(&self.key, chain.stable_topoheight())
-            .min(top)
+        let stable = accounts.balance_at(&self.key, chain.stable_topoheight());
+        stable.min(chain.available_atomic(&self.key))
     }
 
     fn read_transfers(&self, transfers: &[TransferParams]) -> Result<Vec<Payment>, RpcError> {
-        let payments: Vec<(Payment, bool)> = transfers
-            .iter()
-            .map(|transfer| {
-                let (destination, is_ours) = read_any_address(&transfer.destination, self.network)?;
-                Ok((
-                    Payment {
-                        destination,
-                        amount_atomic: transfer.amount,
-                    },
-                    is_ours,
-                ))
-            })
-            .collect::<Result<_, RpcError>>()?;
+        let (mut payments, mut are_ours) = (Vec::new(), true);
+        for transfer in transfers {
+            let (destination, is_ours) = read_any_address(&transfer.destination, self.network)?;
+            are_ours &= is_ours;
+            payments.push(Payment {
+                destination,
+                amount_atomic: transfer.amount,
+            });
+        }
         if payments.is_empty() {
             return Err(RpcError::named("EMPTY_TRANSFERS", "Empty transfers"));
         }
@@ -188,7 +181,7 @@ impl Wallet {
                 "Max transfer count reached",
             ));
         }
-        if payments.iter().any(|(_, is_ours)| !is_ours) {
+        if !are_ours {
             let message = "Address is not on the same network as us";
             return Err(RpcError::named("INVALID_NETWORK", message));
         }
@@ -199,13 +192,10 @@ impl Wallet {
             let message = format!("No balance for asset {}", transfer.asset);
             return Err(RpcError::named("BALANCE_NOT_FOUND", message));
         }
-        if payments
-            .iter()
-            .any(|(payment, _)| payment.destination == self.key)
-        {
+        if payments.iter().any(|paid| paid.destination == self.key) {
             return Err(RpcError::named("SENDER_IS_RECEIVER", "Sender is receiver"));
         }
-        Ok(payments.into_iter().map(|(payment, _)| payment).collect())
+        Ok(payments)
     }
 }
 
@@ -231,18 +221,9 @@ fn fee_atomic(
         FeeParams::Fixed(fee_atomic) => return *fee_atomic,
         FeeParams::Extra(extra) => extra,
     };
-    let mut new_accounts: Vec<[u8; 32]> = payments
-        .iter()
-        .map(|payment| payment.destination)
-        // An account that exists only above the stable height may vanish again.
-        .filter(|key| {
-            !chain
-                .accounts()
-                .is_registered_at(key, chain.stable_topoheight())
-        })
-        .collect();
-    new_accounts.sort_unstable();
-    new_accounts.dedup();
+    // An account that exists only above the stable height may vanish again.
+    let stable = chain.stable_topoheight();
+    let new_accounts = chain.accounts().count_new(payments, stable);
     let size = fees::transaction_bytes(payments.len());
     let asked = chain.rules.fee_per_kib_atomic;
     let per_kib = match base_fee {
@@ -250,7 +231,7 @@ fn fee_atomic(
         BaseFeeParams::Fixed(per_kib) => *per_kib,
         BaseFeeParams::Cap(cap) => asked.min(*cap),
     };
-    let plain = fees::minimum_fee_atomic(size, payments.len(), new_accounts.len(), per_kib);
+    let plain = fees::minimum_fee_atomic(size, payments.len(), new_accounts, per_kib);
     match extra {
         ExtraFee::None => plain,
         ExtraFee::Tip(tip_atomic) => plain.saturating_add(*tip_atomic),

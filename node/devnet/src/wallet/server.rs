@@ -40,11 +40,10 @@ async fn answer(
 }
 
 fn is_authorized(wallet: &Wallet, headers: &HeaderMap) -> bool {
-    let expected = format!("{}:{}", wallet.username, wallet.password);
     headers
         .get(header::AUTHORIZATION)
         .and_then(|value| value.to_str().ok())
         .and_then(|value| value.strip_prefix("Basic "))
         .and_then(|encoded| STANDARD.decode(encoded).ok())
-        .is_some_and(|credentials| credentials == expected.as_bytes())
+        .is_some_and(|credentials| credentials == wallet.credentials.as_bytes())
 }
