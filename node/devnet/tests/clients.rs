@@ -5,7 +5,7 @@ mod common;
 
 use std::{sync::Arc, time::Duration};
 
-use common::{DEADLINE, config, start};
+use common::{DEADLINE, config, fund, start, start_with_two_daemons};
 use raftpool_chain::{
     Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockAnswer, SubmitTransactionAnswer,
     TemplateFeed, Transfer, Wallet, WalletClient,
@@ -95,9 +95,7 @@ async fn clients_follow_a_block_and_a_payout() {
 async fn largest_payout_fits_every_limit() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
-    control
-        .produce_blocks(40, Some(&control.wallet_address()))
-        .unwrap();
+    fund(&devnet, 40);
     let transfers: Vec<Transfer> = (0..255)
         .map(|index| Transfer {
             destination: address(&control.address_of(&format!("payee {index}"))),
@@ -119,9 +117,7 @@ async fn largest_payout_fits_every_limit() {
 async fn lost_answer_is_ambiguous_for_the_client() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
-    control
-        .produce_blocks(40, Some(&control.wallet_address()))
-        .unwrap();
+    fund(&devnet, 40);
     let transfers = vec![Transfer {
         destination: address(&control.address_of("a")),
         amount_atomic: 1_000,
@@ -142,9 +138,7 @@ async fn lost_answer_is_ambiguous_for_the_client() {
 
 #[tokio::test]
 async fn templates_are_followed_over_a_failing_daemon() {
-    let mut settings = config(1);
-    settings.daemons = 2;
-    let devnet = start(settings).await;
+    let devnet = start_with_two_daemons().await;
     let control = devnet.control();
     let daemons = devnet.daemon_urls().iter().map(|url| daemon(url)).collect();
     let set = DaemonSet::start(daemons, Network::Devnet);
@@ -197,9 +191,7 @@ async fn ordered_blocks_of_a_range_are_those_that_each_is_by_itself() {
     let pool = address(&control.wallet_address());
     let template = daemon.template(&pool).await.unwrap();
     assert_eq!(template.miner_reward_atomic, info.miner_reward_atomic);
-    let found = control
-        .produce_blocks(1, Some(&control.wallet_address()))
-        .unwrap()[0];
+    let found = control.produce_blocks(1, Some(pool.as_str())).unwrap()[0];
     let paid = daemon.block(found).await.unwrap().unwrap().ordered.unwrap();
     assert_eq!(paid.miner_reward_atomic, template.miner_reward_atomic);
 }

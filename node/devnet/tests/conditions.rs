@@ -3,7 +3,7 @@
 
 mod common;
 
-use common::{Socket, ask, build_params, call, config, control, refusal, request, start};
+use common::*;
 use raftpool_chain::BlockHeader;
 use raftpool_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
@@ -12,9 +12,8 @@ use serde_json::{Value, json};
 const COIN: u64 = 100_000_000;
 
 /// Lets the wallet mine until it can pay, and the foreign miner too.
-async fn fund(devnet: &Devnet) -> String {
-    let pool = devnet.control().wallet_address();
-    devnet.control().produce_blocks(30, Some(&pool)).unwrap();
+fn fund_both(devnet: &Devnet) -> String {
+    let pool = fund(devnet, 30);
     devnet.control().produce_blocks(30, None).unwrap();
     pool
 }
@@ -25,8 +24,7 @@ async fn pay(devnet: &Devnet, nonce: u64, limit: Option<u64>) -> Value {
     let mut params = build_params(&[(&payee, 1_000)], nonce);
     params["fee_limit"] = json!(limit);
     let built = ask(&devnet.wallet_url(), "build_transaction", params).await;
-    let sent = json!({ "data": built["tx_as_hex"] });
-    ask(&devnet.daemon_url(), "submit_transaction", sent).await;
+    submit(devnet, &built).await;
     built
 }
 
@@ -36,19 +34,10 @@ async fn template(devnet: &Devnet) -> BlockHeader {
     header(&answer)
 }
 
-fn header(template: &Value) -> BlockHeader {
-    let bytes = hex::decode(template["template"].as_str().unwrap()).unwrap();
-    BlockHeader::decode(&bytes).unwrap()
-}
-
-fn submission(header: &BlockHeader) -> Value {
-    json!({ "block_template": hex::encode(header.encode()) })
-}
-
 #[tokio::test]
 async fn history_skips_what_is_there_and_not_what_is_wanted() {
     let devnet = start(config(1)).await;
-    let pool = fund(&devnet).await;
+    let pool = fund_both(&devnet);
     for nonce in 0..4 {
         pay(&devnet, nonce, None).await;
         devnet.control().produce_blocks(1, None).unwrap();
@@ -81,8 +70,8 @@ async fn history_skips_what_is_there_and_not_what_is_wanted() {
 #[tokio::test]
 async fn anybody_can_send_the_wallet_a_blob() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
-    control(&devnet, "send_blob", json!({})).await.unwrap();
+    fund_both(&devnet);
+    control(&devnet, "send_blob", json!({})).await;
     devnet.control().produce_blocks(1, None).unwrap();
     let mut spends = json!({ "accept_coinbase": false, "accept_incoming": false, "limit": 5 });
     let list = ask(&devnet.wallet_url(), "list_transactions", spends.clone()).await;
@@ -98,13 +87,10 @@ async fn anybody_can_send_the_wallet_a_blob() {
 #[tokio::test]
 async fn template_may_be_older_than_the_block_it_stands_on() {
     let devnet = start(config(1)).await;
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
-    let subscribe = request("subscribe", json!({ "notify": "new_block_template" }));
-    socket.send(subscribe).await;
-    assert_eq!(socket.next().await.unwrap()["result"], true);
+    let mut socket = events(&devnet, &["new_block_template"]).await;
     let ahead = json!({ "ahead_ms": 1_900 });
-    control(&devnet, "produce_blocks", ahead).await.unwrap();
-    let parent = ask(&devnet.daemon_url(), "get_top_block", Value::Null).await;
+    control(&devnet, "produce_blocks", ahead).await;
+    let parent = get(&devnet.daemon_url(), "get_top_block").await;
     let parent_ms = parent["timestamp"].as_u64().unwrap();
     // Whoever is first is told the time of the parent, the others that of the daemon.
     let announced = header(&socket.next().await.unwrap()["result"]);
@@ -121,23 +107,19 @@ async fn template_may_be_older_than_the_block_it_stands_on() {
         true
     );
     let too_far = json!({ "ahead_ms": 60_000 });
-    let error = control(&devnet, "produce_blocks", too_far)
-        .await
-        .unwrap_err();
-    assert!(error.contains("is greater than current time"), "{error}");
+    let reason = "is greater than current time";
+    assert_control_refused(&devnet, "produce_blocks", too_far, reason).await;
 }
 
 #[tokio::test]
 async fn daemon_without_peers_goes_on_alone_and_looks_synced() {
-    let mut settings = config(1);
-    settings.daemons = 2;
-    let devnet = start(settings).await;
+    let devnet = start_with_two_daemons().await;
     devnet.control().produce_blocks(3, None).unwrap();
     let alone = json!({ "daemon": 1, "count": 0 });
-    control(&devnet, "peers", alone).await.unwrap();
+    control(&devnet, "peers", alone).await;
     devnet.control().produce_blocks(20, None).unwrap();
     let url = &devnet.daemon_urls()[1];
-    let status = ask(url, "p2p_status", Value::Null).await;
+    let status = get(url, "p2p_status").await;
     assert_eq!(status["peer_count"], 0);
     assert_eq!(status["best_topoheight"], 0);
     assert_eq!(status["median_topoheight"], 3);
@@ -145,23 +127,21 @@ async fn daemon_without_peers_goes_on_alone_and_looks_synced() {
     let params = json!({ "address": devnet.control().wallet_address() });
     let own = header(&ask(url, "get_block_template", params).await);
     assert_eq!(ask(url, "submit_block", submission(&own)).await, true);
-    assert_eq!(ask(url, "get_height", Value::Null).await, 4);
+    assert_eq!(get(url, "get_height").await, 4);
     let back = json!({ "daemon": 1, "count": 8 });
-    control(&devnet, "peers", back).await.unwrap();
-    assert_eq!(ask(url, "get_height", Value::Null).await, 23);
-    let status = ask(url, "p2p_status", Value::Null).await;
+    control(&devnet, "peers", back).await;
+    assert_eq!(get(url, "get_height").await, 23);
+    let status = get(url, "p2p_status").await;
     assert_eq!(status["best_topoheight"], status["our_topoheight"]);
 }
 
 #[tokio::test]
 async fn two_contract_calls_pay_a_miner_more_than_five_coins() {
     let devnet = start(config(1)).await;
-    let pool = fund(&devnet).await;
+    let pool = fund_both(&devnet);
     let gas = json!({ "gas_atomic": 5 * COIN });
     for _ in 0..2 {
-        control(&devnet, "call_contract", gas.clone())
-            .await
-            .unwrap();
+        control(&devnet, "call_contract", gas.clone()).await;
     }
     let found = template(&devnet).await;
     assert_eq!(found.transactions.len(), 2);
@@ -172,7 +152,7 @@ async fn two_contract_calls_pay_a_miner_more_than_five_coins() {
     let fees = block["total_fees"].as_u64().unwrap();
     assert!((7 * COIN..7 * COIN + COIN / 100).contains(&fees), "{fees}");
     assert_eq!(block["total_fees_burned"], 3 * COIN);
-    let info = ask(&daemon, "get_info", Value::Null).await;
+    let info = get(&daemon, "get_info").await;
     assert_eq!(info["burned_supply"], 3 * COIN);
     assert_eq!(block["miner"], pool);
 }
@@ -180,15 +160,15 @@ async fn two_contract_calls_pay_a_miner_more_than_five_coins() {
 #[tokio::test]
 async fn full_blocks_leave_out_who_allows_too_little() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
+    fund_both(&devnet);
     let waits = pay(&devnet, 0, None).await;
     let full = json!({ "per_kib_atomic": 30_000 });
-    control(&devnet, "blocks_ask", full).await.unwrap();
+    control(&devnet, "blocks_ask", full).await;
     devnet.control().produce_blocks(3, None).unwrap();
     let state = devnet.control().state();
     assert_eq!((state.mempool.len(), state.executed.len()), (1, 0));
     let usual = json!({ "per_kib_atomic": 10_000 });
-    control(&devnet, "blocks_ask", usual).await.unwrap();
+    control(&devnet, "blocks_ask", usual).await;
     devnet.control().produce_blocks(1, None).unwrap();
     assert_eq!(devnet.control().state().executed.len(), 1);
 
@@ -197,7 +177,7 @@ async fn full_blocks_leave_out_who_allows_too_little() {
     let fee = waits["fee"].as_u64().unwrap();
     let allows = pay(&devnet, 1, Some(limit)).await;
     let full = json!({ "per_kib_atomic": 100_000 });
-    control(&devnet, "blocks_ask", full).await.unwrap();
+    control(&devnet, "blocks_ask", full).await;
     devnet.control().produce_blocks(1, None).unwrap();
     let hash = json!({ "hash": allows["hash"] });
     let executed = ask(&devnet.daemon_url(), "get_transaction", hash).await;
@@ -206,26 +186,15 @@ async fn full_blocks_leave_out_who_allows_too_little() {
     // The daemon forgets that the account was new.
     assert_eq!(executed["fee_paid"], taken - 100_000);
     assert_eq!(executed["fee_refund"], limit - taken + 100_000);
-    let estimate = ask(
-        &devnet.daemon_url(),
-        "get_estimated_fee_per_kb",
-        Value::Null,
-    )
-    .await;
+    let estimate = get(&devnet.daemon_url(), "get_estimated_fee_per_kb").await;
     assert_eq!(estimate["predicated_fee_per_kb"], 100_000);
 }
 
 #[tokio::test]
 async fn lost_events_are_not_told_later() {
     let devnet = start(config(1)).await;
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
-    socket
-        .send(request("subscribe", json!({ "notify": "new_block" })))
-        .await;
-    assert_eq!(socket.next().await.unwrap()["result"], true);
-    control(&devnet, "lose_events", json!({ "changes": 2 }))
-        .await
-        .unwrap();
+    let mut socket = events(&devnet, &["new_block"]).await;
+    control(&devnet, "lose_events", json!({ "changes": 2 })).await;
     for _ in 0..3 {
         devnet.control().produce_blocks(1, None).unwrap();
     }
@@ -235,7 +204,7 @@ async fn lost_events_are_not_told_later() {
 #[tokio::test]
 async fn wallet_that_lost_its_daemon_says_nothing_about_payees() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
+    fund_both(&devnet);
     devnet.control().set_wallet_online(0, false).unwrap();
     let payee = devnet.control().address_of("a");
     let params = build_params(&[(&payee, 1_000)], 0);
@@ -260,18 +229,14 @@ async fn answers(devnet: &Devnet, sent: &Value) -> [Value; 4] {
 #[tokio::test]
 async fn dialects_differ_in_words_and_not_in_numbers() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
+    fund_both(&devnet);
     let sent = pay(&devnet, 0, None).await;
     let plain = answers(&devnet, &sent).await;
     assert_eq!(plain[0]["kind"], "NOT_FOUND_ON_DISK");
-    control(&devnet, "dialect", json!({ "dialect": "after-1.23" }))
-        .await
-        .unwrap();
+    control(&devnet, "dialect", json!({ "dialect": "after-1.23" })).await;
     let later = answers(&devnet, &sent).await;
     assert_eq!(later[0]["message"], "Transaction not found in any block");
-    control(&devnet, "dialect", json!({ "dialect": "other-words" }))
-        .await
-        .unwrap();
+    control(&devnet, "dialect", json!({ "dialect": "other-words" })).await;
     let other = answers(&devnet, &sent).await;
     for ((plain, later), other) in plain.iter().zip(&later).zip(&other) {
         assert_eq!(
@@ -288,17 +253,15 @@ async fn dialects_differ_in_words_and_not_in_numbers() {
         devnet.control().state().daemons[0].dialect,
         Dialect::OtherWords
     );
-    let error = control(&devnet, "dialect", json!({ "dialect": "1.2" })).await;
-    assert!(error.unwrap_err().contains("other-words"));
+    let unknown = json!({ "dialect": "1.2" });
+    assert_control_refused(&devnet, "dialect", unknown, "other-words").await;
 }
 
 #[tokio::test]
 async fn block_that_a_slower_daemon_refuses_is_taken_when_it_has_caught_up() {
-    let mut settings = config(1);
-    settings.daemons = 2;
-    let devnet = start(settings).await;
+    let devnet = start_with_two_daemons().await;
     let slower = json!({ "daemon": 1, "synced": false });
-    control(&devnet, "sync", slower).await.unwrap();
+    control(&devnet, "sync", slower).await;
     devnet.control().produce_blocks(1, None).unwrap();
     let found = submission(&template(&devnet).await);
     let url = &devnet.daemon_urls()[1];
@@ -307,10 +270,10 @@ async fn block_that_a_slower_daemon_refuses_is_taken_when_it_has_caught_up() {
         "INVALID_TIPS_NOT_FOUND"
     );
     let caught_up = json!({ "daemon": 1, "synced": true });
-    control(&devnet, "sync", caught_up).await.unwrap();
+    control(&devnet, "sync", caught_up).await;
     // A failure inside the daemon looks like a judgement, and is over the next time.
     let failing = json!({ "endpoint": "daemon", "method": "submit_block", "kind": "refuse" });
-    control(&devnet, "fault", failing).await.unwrap();
+    control(&devnet, "fault", failing).await;
     let failure = call(url, "submit_block", found.clone()).await;
     assert_eq!(failure["error"]["code"], -32_004);
     assert_eq!(ask(url, "submit_block", found).await, true);

@@ -5,21 +5,10 @@ mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use common::{DEADLINE, Socket, ask, build_params, config, request, start};
+use common::*;
 use raftpool_chain::MinerWork;
 use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
-
-const POOL: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
-
-fn recorded(name: &str) -> Vec<Value> {
-    let path = format!("{}/testdata/{name}", env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(path).unwrap();
-    text.lines()
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect()
-}
 
 fn names(value: &Value) -> BTreeSet<String> {
     value
@@ -28,21 +17,10 @@ fn names(value: &Value) -> BTreeSet<String> {
         .unwrap_or_default()
 }
 
-async fn events(devnet: &Devnet, wanted: &[&str]) -> Socket {
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
-    for name in wanted {
-        socket
-            .send(request("subscribe", json!({ "notify": name })))
-            .await;
-        assert_eq!(socket.next().await.unwrap()["result"], true);
-    }
-    socket
-}
-
 #[tokio::test]
 async fn subscriptions_are_answered_as_recorded() {
     let devnet = start(config(1)).await;
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
+    let mut socket = events(&devnet, &[]).await;
     devnet.control().produce_blocks(8, None).unwrap();
     let lines = recorded("daemon-events.jsonl");
     let is_early = |line: &&Value| line["t_ms"].as_u64().unwrap() < 1_795_349_196_000;
@@ -64,14 +42,10 @@ async fn subscriptions_are_answered_as_recorded() {
             assert_eq!(answer.pointer(part), expected.pointer(part), "{answer}");
         }
     }
-    socket
-        .send(request("unsubscribe", json!({ "notify": "new_block" })))
-        .await;
-    assert_eq!(socket.next().await.unwrap()["result"], true);
-    socket
-        .send(request("unsubscribe", json!({ "notify": "new_block" })))
-        .await;
-    assert_eq!(socket.next().await.unwrap()["error"]["code"], -1);
+    let answer = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(answer["result"], true);
+    let answer = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(answer["error"]["code"], -1);
 }
 
 #[tokio::test]
@@ -85,24 +59,10 @@ async fn events_have_the_recorded_fields() {
     assert_eq!(expected.len(), 8, "{expected:?}");
     let devnet = start(config(1)).await;
     let control = devnet.control();
-    control
-        .produce_blocks(30, Some(&control.wallet_address()))
-        .unwrap();
+    fund(&devnet, 30);
     let wanted: Vec<&str> = expected.keys().map(String::as_str).collect();
     let mut socket = events(&devnet, &wanted).await;
-    let payee = control.address_of("a");
-    let built = ask(
-        &devnet.wallet_url(),
-        "build_transaction",
-        build_params(&[(&payee, 5)], 0),
-    )
-    .await;
-    ask(
-        &devnet.daemon_url(),
-        "submit_transaction",
-        json!({ "data": built["tx_as_hex"] }),
-    )
-    .await;
+    submit(&devnet, &build(&devnet, 0).await).await;
     control.produce_blocks(1, None).unwrap();
     while !expected.is_empty() {
         let event = socket.next().await.unwrap()["result"].clone();
@@ -127,7 +87,7 @@ async fn reorders_are_told() {
 #[tokio::test]
 async fn socket_calls_suffer_faults_too() {
     let devnet = start(config(1)).await;
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
+    let mut socket = events(&devnet, &[]).await;
     socket.send(request("get_height", Value::Null)).await;
     assert_eq!(socket.next().await.unwrap()["result"], 0);
     devnet.control().fault(Fault::once(
@@ -221,21 +181,9 @@ async fn getwork_miner_finds_a_block_and_gets_the_next_job() {
         (&job["height"], &job["algorithm"]),
         (&json!(1), &json!("xel/v3"))
     );
-    let bytes: [u8; 112] = hex::decode(job["miner_work"].as_str().unwrap())
-        .unwrap()
-        .try_into()
-        .unwrap();
-    let mut work = MinerWork::from_bytes(&bytes);
-    let target = job["difficulty"]
-        .as_str()
-        .unwrap()
-        .parse::<Difficulty>()
-        .unwrap()
-        .target();
-    let mut hasher = Hasher::new();
-    while !target.is_met_by(&hasher.hash(Algorithm::V3, &work.to_bytes()).unwrap()) {
-        work.nonce += 1;
-    }
+    let bytes = hex::decode(job["miner_work"].as_str().unwrap()).unwrap();
+    let work = MinerWork::from_bytes(&bytes.try_into().unwrap());
+    let work = solve(work, &job, true);
     socket
         .send(json!({ "miner_work": hex::encode(work.to_bytes()) }).to_string())
         .await;
@@ -251,19 +199,9 @@ async fn state_survives_a_restart() {
     settings.state_file = Some(folder.path().join("devnet.json"));
     let devnet = start(settings.clone()).await;
     let control = devnet.control();
-    control
-        .produce_blocks(30, Some(&control.wallet_address()))
-        .unwrap();
-    let payee = control.address_of("a");
+    fund(&devnet, 30);
     for nonce in 0..2 {
-        let params = build_params(&[(&payee, 5)], nonce);
-        let built = ask(&devnet.wallet_url(), "build_transaction", params).await;
-        ask(
-            &devnet.daemon_url(),
-            "submit_transaction",
-            json!({ "data": built["tx_as_hex"] }),
-        )
-        .await;
+        submit(&devnet, &build(&devnet, nonce).await).await;
         if nonce == 0 {
             control.produce_blocks(1, None).unwrap();
         }

@@ -3,45 +3,22 @@
 
 mod common;
 
-use common::{
-    Socket, ask, build_params, call, config, control, post, refusal, request, start, transfers,
-};
-use raftpool_chain::{BlockHeader, Hash, MinerWork};
-use raftpool_devnet::{Devnet, DifficultyRule, Endpoint, Fault, FaultKind, NetworkState};
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use common::*;
+use raftpool_chain::{BlockHeader, Hash};
+use raftpool_devnet::{Endpoint, Fault, FaultKind, NetworkState};
+use raftpool_pow::Algorithm;
 use serde_json::{Value, json};
-
-/// Searches a nonce whose hash meets (or misses) a difficulty.
-fn solve(
-    mut work: MinerWork,
-    algorithm: Algorithm,
-    difficulty: &str,
-    should_meet: bool,
-) -> MinerWork {
-    let target = difficulty.parse::<Difficulty>().unwrap().target();
-    let mut hasher = Hasher::new();
-    loop {
-        let hash = hasher.hash(algorithm, &work.to_bytes()).unwrap();
-        if target.is_met_by(&hash) == should_meet {
-            return work;
-        }
-        work.nonce += 1;
-    }
-}
 
 async fn template(url: &str, address: &str) -> (BlockHeader, Value) {
     let answer = ask(url, "get_block_template", json!({ "address": address })).await;
-    let bytes = hex::decode(answer["template"].as_str().unwrap()).unwrap();
-    (BlockHeader::decode(&bytes).unwrap(), answer)
+    (header(&answer), answer)
 }
 
 /// Mines a block with real work and submits it.
 async fn mine(url: &str, address: &str) -> Hash {
     let (header, answer) = template(url, address).await;
-    let algorithm: Algorithm = answer["algorithm"].as_str().unwrap().parse().unwrap();
-    let difficulty = answer["difficulty"].as_str().unwrap();
-    let header = header.with_work(&solve(header.miner_work(), algorithm, difficulty, true));
-    let params = json!({ "block_template": hex::encode(header.encode()) });
+    let header = header.with_work(&solve(header.miner_work(), &answer, true));
+    let params = submission(&header);
     assert_eq!(ask(url, "submit_block", params.clone()).await, true);
     assert_eq!(
         refusal(url, "submit_block", params).await,
@@ -54,18 +31,11 @@ async fn block(url: &str, hash: Hash) -> Value {
     ask(url, "get_block_by_hash", json!({ "hash": hash })).await
 }
 
-/// Lets the wallet mine until it can pay.
-async fn fund(devnet: &Devnet) -> String {
-    let pool = devnet.control().wallet_address();
-    devnet.control().produce_blocks(30, Some(&pool)).unwrap();
-    pool
-}
-
 #[tokio::test]
 async fn block_is_mined_matures_and_pays_out() {
     let devnet = start(config(4)).await;
     let (daemon, wallet) = (devnet.daemon_url(), devnet.wallet_url());
-    let pool = ask(&wallet, "get_address", Value::Null)
+    let pool = get(&wallet, "get_address")
         .await
         .as_str()
         .unwrap()
@@ -79,13 +49,13 @@ async fn block_is_mined_matures_and_pays_out() {
 
     devnet.control().produce_blocks(30, None).unwrap();
     assert_eq!(block(&daemon, hash).await["block_type"], "Sync");
-    let stable = ask(&daemon, "get_stable_topoheight", Value::Null)
+    let stable = get(&daemon, "get_stable_topoheight")
         .await
         .as_u64()
         .unwrap();
     assert!(block(&daemon, hash).await["topoheight"].as_u64().unwrap() <= stable);
     let income = found["miner_reward"].as_u64().unwrap();
-    assert_eq!(ask(&wallet, "get_balance", Value::Null).await, income);
+    assert_eq!(get(&wallet, "get_balance").await, income);
 
     let payees = [
         devnet.control().address_of("a"),
@@ -144,7 +114,8 @@ async fn block_below_the_target_is_refused() {
         let url = devnet.daemon_url();
         let (header, answer) = template(&url, &devnet.control().foreign_address()).await;
         assert_eq!(answer["algorithm"], algorithm.to_string());
-        let work = solve(header.miner_work(), algorithm, "1000", false);
+        assert_eq!(answer["difficulty"], "1000");
+        let work = solve(header.miner_work(), &answer, false);
         let params = json!({
             "block_template": answer["template"], "miner_work": hex::encode(work.to_bytes()),
         });
@@ -159,37 +130,28 @@ async fn block_below_the_target_is_refused() {
 
 #[tokio::test]
 async fn difficulty_above_64_bits_is_a_decimal_string() {
-    let mut config = config(1);
-    config.difficulty = DifficultyRule::Fixed(u128::from(u64::MAX) * 1_000);
-    let devnet = start(config).await;
-    let info = ask(&devnet.daemon_url(), "get_info", Value::Null).await;
-    assert_eq!(
-        info["difficulty"],
-        (u128::from(u64::MAX) * 1_000).to_string()
-    );
+    let difficulty = u128::from(u64::MAX) * 1_000;
+    let devnet = start(config(difficulty)).await;
+    let info = get(&devnet.daemon_url(), "get_info").await;
+    assert_eq!(info["difficulty"], difficulty.to_string());
 }
 
 #[tokio::test]
 async fn wallet_remembers_what_it_built_until_cleared() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
+    let pool = fund(&devnet, 30);
     let wallet = devnet.wallet_url();
     let payee = devnet.control().address_of("a");
-    let balance = devnet
-        .control()
-        .state()
-        .accounts
-        .iter()
-        .find(|account| account.nonce == 0 && account.address == devnet.control().wallet_address())
-        .unwrap()
-        .stable_balance_atomic;
+    let mut accounts = devnet.control().state().accounts.into_iter();
+    let own = accounts.find(|account| account.nonce == 0 && account.address == pool);
+    let balance = own.unwrap().stable_balance_atomic;
     let half = [(payee.as_str(), balance * 2 / 3)];
     let first = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
     assert_eq!(
         refusal(&wallet, "build_transaction", build_params(&half, 0)).await,
         "PROOF"
     );
-    assert_eq!(ask(&wallet, "clear_tx_cache", Value::Null).await, true);
+    assert_eq!(get(&wallet, "clear_tx_cache").await, true);
     let second = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
     assert_ne!(first["hash"], second["hash"]);
     devnet.control().stop_wallet(0).await.unwrap();
@@ -219,48 +181,23 @@ async fn wallet_refuses_without_credentials_and_goes_offline() {
             401
         );
     }
-    assert_eq!(
-        ask(&devnet.wallet_url(), "is_online", Value::Null).await,
-        true
-    );
-    control(&devnet, "wallet_online", json!({ "online": false }))
-        .await
-        .unwrap();
-    assert_eq!(
-        ask(&devnet.wallet_url(), "is_online", Value::Null).await,
-        false
-    );
-    control(&devnet, "wallet_online", json!({ "online": true }))
-        .await
-        .unwrap();
-    control(&devnet, "daemon", json!({ "running": false }))
-        .await
-        .unwrap();
-    assert_eq!(
-        ask(&devnet.wallet_url(), "is_online", Value::Null).await,
-        false
-    );
+    assert_eq!(get(&devnet.wallet_url(), "is_online").await, true);
+    control(&devnet, "wallet_online", json!({ "online": false })).await;
+    assert_eq!(get(&devnet.wallet_url(), "is_online").await, false);
+    control(&devnet, "wallet_online", json!({ "online": true })).await;
+    control(&devnet, "daemon", json!({ "running": false })).await;
+    assert_eq!(get(&devnet.wallet_url(), "is_online").await, false);
 }
 
 #[tokio::test]
 async fn wallet_lists_what_each_nonce_paid() {
     let devnet = start(config(1)).await;
-    let pool = fund(&devnet).await;
-    let (daemon, wallet) = (devnet.daemon_url(), devnet.wallet_url());
+    let pool = fund(&devnet, 30);
+    let wallet = devnet.wallet_url();
     let payee = devnet.control().address_of("a");
-    let built = ask(
-        &wallet,
-        "build_transaction",
-        build_params(&[(&payee, 5)], 0),
-    )
-    .await;
-    ask(
-        &daemon,
-        "submit_transaction",
-        json!({ "data": built["tx_as_hex"] }),
-    )
-    .await;
-    let pending = ask(&wallet, "get_pending_transactions", Value::Null).await;
+    let built = build(&devnet, 0).await;
+    submit(&devnet, &built).await;
+    let pending = get(&wallet, "get_pending_transactions").await;
     assert_eq!(pending[0]["hash"], built["hash"]);
     devnet.control().produce_blocks(1, None).unwrap();
     let list = ask(
@@ -276,26 +213,17 @@ async fn wallet_lists_what_each_nonce_paid() {
     let list = ask(&wallet, "list_transactions", coinbases).await;
     assert_eq!(list.as_array().unwrap().len(), 3);
     assert!(list[0]["coinbase"]["reward"].as_u64().unwrap() > 0);
-    assert_eq!(ask(&wallet, "get_address", Value::Null).await, pool);
+    assert_eq!(get(&wallet, "get_address").await, pool);
 }
 
 #[tokio::test]
 async fn foreign_spend_uses_up_the_nonce() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
-    let payee = devnet.control().address_of("a");
-    let wallet = devnet.wallet_url();
-    let built = ask(
-        &wallet,
-        "build_transaction",
-        build_params(&[(&payee, 5)], 0),
-    )
-    .await;
+    fund(&devnet, 30);
+    let built = build(&devnet, 0).await;
     let data = json!({ "data": built["tx_as_hex"] });
     ask(&devnet.daemon_url(), "submit_transaction", data.clone()).await;
-    let spent = control(&devnet, "foreign_spend", json!({ "amount_atomic": 7 }))
-        .await
-        .unwrap();
+    let spent = control(&devnet, "foreign_spend", json!({ "amount_atomic": 7 })).await;
     let state = devnet.control().state();
     assert_eq!(state.executed.len(), 1);
     assert_eq!(json!(state.executed[0].hash), spent["hash"]);
@@ -308,16 +236,11 @@ async fn foreign_spend_uses_up_the_nonce() {
 #[tokio::test]
 async fn faults_strike_as_ordered() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
-    let (daemon, wallet) = (devnet.daemon_url(), devnet.wallet_url());
-    let payee = devnet.control().address_of("a");
-    let built = ask(
-        &wallet,
-        "build_transaction",
-        build_params(&[(&payee, 5)], 0),
-    )
-    .await;
+    fund(&devnet, 30);
+    let daemon = devnet.daemon_url();
+    let built = build(&devnet, 0).await;
     let body = request("submit_transaction", json!({ "data": built["tx_as_hex"] }));
+    let send = || post(&daemon, None, body.clone());
     let order = |kind| {
         devnet
             .control()
@@ -325,28 +248,23 @@ async fn faults_strike_as_ordered() {
     };
 
     order(FaultKind::AnswerLostBeforeDoing);
-    assert!(post(&daemon, None, body.clone()).await.is_err());
+    assert!(send().await.is_err());
     order(FaultKind::Http500);
-    assert_eq!(post(&daemon, None, body.clone()).await.unwrap().0, 500);
+    assert_eq!(send().await.unwrap().0, 500);
     let refuse = json!({
         "endpoint": "daemon", "method": "submit_transaction", "kind": "refuse",
         "error_kind": "MEMPOOL_MEMORY_LIMIT",
     });
-    control(&devnet, "fault", refuse).await.unwrap();
-    assert!(
-        post(&daemon, None, body.clone())
-            .await
-            .unwrap()
-            .1
-            .contains("MEMPOOL_MEMORY_LIMIT")
-    );
+    control(&devnet, "fault", refuse).await;
+    let (_, text) = send().await.unwrap();
+    assert!(text.contains("MEMPOOL_MEMORY_LIMIT"), "{text}");
     assert!(
         devnet.control().state().mempool.is_empty(),
         "none of these may be carried out"
     );
 
     order(FaultKind::AnswerLostAfterDoing);
-    assert!(post(&daemon, None, body.clone()).await.is_err());
+    assert!(send().await.is_err());
     assert_eq!(devnet.control().state().mempool.len(), 1);
     devnet.control().drop_mempool();
     order(FaultKind::TimeOutAfterDoing);
@@ -360,65 +278,44 @@ async fn faults_strike_as_ordered() {
     assert!(silent.await.unwrap_err().is_timeout());
     assert_eq!(devnet.control().state().mempool.len(), 1);
     assert!(devnet.control().state().faults.is_empty());
-    assert!(
-        post(&daemon, None, body)
-            .await
-            .unwrap()
-            .1
-            .contains("TX_ALREADY_IN_MEMPOOL")
-    );
+    let (_, text) = send().await.unwrap();
+    assert!(text.contains("TX_ALREADY_IN_MEMPOOL"), "{text}");
 }
 
 #[tokio::test]
 async fn stalled_and_dropped_transactions_do_not_execute() {
     let devnet = start(config(1)).await;
-    fund(&devnet).await;
+    fund(&devnet, 30);
     let daemon = devnet.daemon_url();
-    let payee = devnet.control().address_of("a");
-    let built = ask(
-        &devnet.wallet_url(),
-        "build_transaction",
-        build_params(&[(&payee, 5)], 0),
-    )
-    .await;
+    let built = build(&devnet, 0).await;
     let data = json!({ "data": built["tx_as_hex"] });
-    control(&devnet, "stall_execution", json!({ "stalled": true }))
-        .await
-        .unwrap();
+    control(&devnet, "stall_execution", json!({ "stalled": true })).await;
     ask(&daemon, "submit_transaction", data.clone()).await;
-    control(&devnet, "produce_blocks", json!({ "count": 3 }))
-        .await
-        .unwrap();
+    control(&devnet, "produce_blocks", json!({ "count": 3 })).await;
     assert!(devnet.control().state().executed.is_empty());
-    let dropped = control(&devnet, "drop_mempool", json!({})).await.unwrap();
+    let dropped = control(&devnet, "drop_mempool", json!({})).await;
     assert_eq!(dropped["dropped"], 1);
     let unknown = call(&daemon, "get_transaction", json!({ "hash": built["hash"] })).await;
     assert_eq!(unknown["error"]["code"], -32_004);
-    control(&devnet, "stall_execution", json!({ "stalled": false }))
-        .await
-        .unwrap();
+    control(&devnet, "stall_execution", json!({ "stalled": false })).await;
     ask(&daemon, "submit_transaction", data).await;
-    control(&devnet, "produce_blocks", json!({})).await.unwrap();
+    control(&devnet, "produce_blocks", json!({})).await;
     assert_eq!(devnet.control().state().executed.len(), 1);
 }
 
 #[tokio::test]
 async fn daemons_share_a_chain_until_one_is_cut_off() {
-    let mut config = config(1);
-    config.daemons = 2;
-    let devnet = start(config).await;
+    let devnet = start_with_two_daemons().await;
     let urls = devnet.daemon_urls();
-    let height = async |index: usize| ask(&urls[index], "get_height", Value::Null).await;
+    let height = async |index: usize| get(&urls[index], "get_height").await;
     devnet.control().produce_blocks(3, None).unwrap();
     assert_eq!((height(0).await, height(1).await), (json!(3), json!(3)));
 
-    control(&devnet, "sync", json!({ "daemon": 1, "synced": false }))
-        .await
-        .unwrap();
+    control(&devnet, "sync", json!({ "daemon": 1, "synced": false })).await;
     devnet.control().produce_blocks(5, None).unwrap();
     let own = mine(&urls[1], &devnet.control().foreign_address()).await;
     assert_eq!((height(0).await, height(1).await), (json!(8), json!(4)));
-    let status = ask(&urls[1], "p2p_status", Value::Null).await;
+    let status = get(&urls[1], "p2p_status").await;
     assert_eq!(
         (&status["our_topoheight"], &status["best_topoheight"]),
         (&json!(4), &json!(8))
@@ -428,49 +325,33 @@ async fn daemons_share_a_chain_until_one_is_cut_off() {
         "INVALID_PARAMS"
     );
 
-    control(&devnet, "sync", json!({ "daemon": 1, "synced": true }))
-        .await
-        .unwrap();
+    control(&devnet, "sync", json!({ "daemon": 1, "synced": true })).await;
     devnet.control().produce_blocks(1, None).unwrap();
     assert_eq!(block(&urls[0], own).await["block_type"], "Side");
     assert_eq!(height(0).await, height(1).await);
 
-    control(&devnet, "daemon", json!({ "daemon": 0, "running": false }))
-        .await
-        .unwrap();
+    control(&devnet, "daemon", json!({ "daemon": 0, "running": false })).await;
     assert!(
         post(&urls[0], None, request("get_height", Value::Null))
             .await
             .is_err()
     );
     assert_eq!(height(1).await, json!(9));
-    control(&devnet, "daemon", json!({ "daemon": 0, "running": true }))
-        .await
-        .unwrap();
+    control(&devnet, "daemon", json!({ "daemon": 0, "running": true })).await;
     assert_eq!(height(0).await, json!(9));
 }
 
 #[tokio::test]
 async fn control_calls_that_make_no_sense_are_refused() {
     let devnet = start(config(1)).await;
-    let error = control(&devnet, "rewind", json!({ "count": 5 }))
-        .await
-        .unwrap_err();
-    assert!(error.contains("cannot rewind 5 blocks"), "{error}");
-    let error = control(&devnet, "produce_blocks", json!({ "miner": "xel:bad" }))
-        .await
-        .unwrap_err();
-    assert!(error.contains("no address of this network"), "{error}");
-    let error = control(&devnet, "nonsense", json!({})).await.unwrap_err();
-    assert!(error.contains("nonsense"), "{error}");
-    let error = control(&devnet, "daemon", json!({ "daemon": 3, "on": true }))
-        .await
-        .unwrap_err();
-    assert!(error.contains("there is no daemon 3"), "{error}");
-    let error = control(&devnet, "rewind", json!({ "cuont": 5 }))
-        .await
-        .unwrap_err();
-    assert!(error.contains("cuont"), "{error}");
+    let refused = |call, params, reason| assert_control_refused(&devnet, call, params, reason);
+    refused("rewind", json!({ "count": 5 }), "cannot rewind 5 blocks").await;
+    let stranger = json!({ "miner": "xel:bad" });
+    refused("produce_blocks", stranger, "no address of this network").await;
+    refused("nonsense", json!({}), "nonsense").await;
+    let fourth = json!({ "daemon": 3, "on": true });
+    refused("daemon", fourth, "there is no daemon 3").await;
+    refused("rewind", json!({ "cuont": 5 }), "cuont").await;
 }
 
 #[tokio::test]
@@ -478,14 +359,7 @@ async fn auto_mining_moves_the_chain() {
     let mut config = config(1);
     config.auto_mine_every_ms = Some(5);
     let devnet = start(config).await;
-    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
-    socket
-        .send(request(
-            "subscribe",
-            json!({ "notify": "stable_height_changed" }),
-        ))
-        .await;
-    assert_eq!(socket.next().await.unwrap()["result"], true);
+    let mut socket = events(&devnet, &["stable_height_changed"]).await;
     assert_eq!(
         socket.next().await.unwrap()["result"]["new_stable_height"],
         1
@@ -495,8 +369,7 @@ async fn auto_mining_moves_the_chain() {
         "auto_mine",
         json!({ "every_ms": null, "difficulty": 77 }),
     )
-    .await
-    .unwrap();
-    let info = ask(&devnet.daemon_url(), "get_info", Value::Null).await;
+    .await;
+    let info = get(&devnet.daemon_url(), "get_info").await;
     assert_eq!(info["difficulty"], "77");
 }

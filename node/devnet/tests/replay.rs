@@ -8,12 +8,10 @@ mod common;
 
 use std::collections::{BTreeSet, HashMap};
 
-use common::{ask, build_params, config, post, start};
+use common::*;
 use raftpool_chain::{BlockHeader, MinerWork};
 use raftpool_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
-
-const POOL: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
 
 /// Values that differ from run to run, or that are not simulated.
 const RANDOM_FIELDS: [&str; 8] = [
@@ -66,9 +64,7 @@ impl Replay {
     fn grow_to(&self, topoheight: u64) {
         let control = self.devnet.control();
         let count = topoheight.checked_sub(control.state().topoheight).unwrap();
-        control
-            .produce_blocks(count, Some(&control.wallet_address()))
-            .unwrap();
+        fund(&self.devnet, count);
     }
 
     async fn play(&mut self, line: usize, recorded: &Value) {
@@ -257,15 +253,6 @@ fn sorted(list: &[Value]) -> Vec<Value> {
     list
 }
 
-fn recorded(name: &str) -> Vec<Value> {
-    let path = format!("{}/testdata/{name}", env!("CARGO_MANIFEST_DIR"));
-    std::fs::read_to_string(path)
-        .unwrap()
-        .lines()
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect()
-}
-
 #[tokio::test]
 async fn daemon_answers_as_recorded() {
     let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
@@ -325,10 +312,7 @@ async fn competing_and_late_blocks_are_seen_as_recorded() {
     ];
     for (index, line) in recorded("dag.jsonl").iter().enumerate() {
         if let Some((_, count)) = blocks_before.iter().find(|(note, _)| line["note"] == *note) {
-            let control = replay.devnet.control();
-            control
-                .produce_blocks(*count, Some(&control.wallet_address()))
-                .unwrap();
+            fund(&replay.devnet, *count);
         }
         let mut line = line.clone();
         if line["request"]["method"] == "get_blocks_at_height" {
@@ -344,15 +328,13 @@ async fn competing_and_late_blocks_are_seen_as_recorded() {
 /// of the newest three entries of its history one is a block.
 async fn pay_25_times(devnet: &Devnet) {
     let control = devnet.control();
-    let pool = control.wallet_address();
-    control.produce_blocks(60, Some(&pool)).unwrap();
+    let pool = fund(devnet, 60);
     let payees = ["a", "b"].map(|seed| control.address_of(seed));
     for nonce in 0..25 {
         let payments = [(payees[0].as_str(), 2_000), (payees[1].as_str(), 1_000)];
         let params = build_params(&payments, nonce);
         let built = ask(&devnet.wallet_url(), "build_transaction", params).await;
-        let sent = json!({ "data": built["tx_as_hex"] });
-        ask(&devnet.daemon_url(), "submit_transaction", sent).await;
+        submit(devnet, &built).await;
         control.produce_blocks(1, None).unwrap();
         if nonce == 23 || nonce < 20 {
             control.produce_blocks(1, Some(&pool)).unwrap();

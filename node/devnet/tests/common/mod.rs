@@ -7,7 +7,9 @@ use std::{
 };
 
 use futures_util::{SinkExt, StreamExt};
+use raftpool_chain::{BlockHeader, MinerWork};
 use raftpool_devnet::{Clock, Devnet, DevnetConfig, DifficultyRule};
+use raftpool_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, tungstenite::Message};
@@ -15,7 +17,16 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, tungstenite::Message};
 /// Nothing on loopback takes longer, whatever else the machine does.
 pub const DEADLINE: Duration = Duration::from_secs(30);
 
-pub fn clock() -> Clock {
+/// The pool's address in the recorded exchanges.
+pub const POOL: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
+
+pub fn recorded(name: &str) -> Vec<Value> {
+    let path = format!("{}/testdata/{name}", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(path).unwrap();
+    text.lines().map(|line| line.parse().unwrap()).collect()
+}
+
+fn clock() -> Clock {
     Arc::new(|| {
         let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         u64::try_from(elapsed.as_millis()).unwrap()
@@ -31,6 +42,19 @@ pub fn config(difficulty: u128) -> DevnetConfig {
 
 pub async fn start(config: DevnetConfig) -> Devnet {
     Devnet::start(config).await.unwrap()
+}
+
+pub async fn start_with_two_daemons() -> Devnet {
+    let mut config = config(1);
+    config.daemons = 2;
+    start(config).await
+}
+
+/// Lets the wallet mine so many blocks; gives its address.
+pub fn fund(devnet: &Devnet, count: u64) -> String {
+    let pool = devnet.control().wallet_address();
+    devnet.control().produce_blocks(count, Some(&pool)).unwrap();
+    pool
 }
 
 /// Sends a body to a JSON-RPC address and gives status and text back.
@@ -68,6 +92,11 @@ pub async fn ask(url: &str, method: &str, params: Value) -> Value {
     answer["result"].clone()
 }
 
+/// The same of a method without parameters.
+pub async fn get(url: &str, method: &str) -> Value {
+    ask(url, method, Value::Null).await
+}
+
 /// The error kind of a call that must fail.
 pub async fn refusal(url: &str, method: &str, params: Value) -> String {
     let answer = call(url, method, params).await;
@@ -77,20 +106,44 @@ pub async fn refusal(url: &str, method: &str, params: Value) -> String {
         .to_owned()
 }
 
-pub async fn control(devnet: &Devnet, call: &str, params: Value) -> Result<Value, String> {
-    let response = reqwest::Client::new()
-        .post(format!("{}/control/{call}", devnet.control_url()))
-        .body(params.to_string())
-        .send()
-        .await
-        .unwrap();
-    let is_done = response.status().is_success();
-    let answer: Value = serde_json::from_str(&response.text().await.unwrap()).unwrap();
-    if is_done {
-        Ok(answer)
-    } else {
-        Err(answer["error"].as_str().unwrap().to_owned())
+/// The answer to a control call that must succeed.
+pub async fn control(devnet: &Devnet, call: &str, params: Value) -> Value {
+    let (is_done, answer) = try_control(devnet, call, params).await;
+    assert!(is_done, "{call}: {answer}");
+    answer
+}
+
+pub async fn assert_control_refused(devnet: &Devnet, call: &str, params: Value, reason: &str) {
+    let (is_done, answer) = try_control(devnet, call, params).await;
+    let error = answer["error"].as_str().unwrap_or_default();
+    assert!(!is_done && error.contains(reason), "{call}: {answer}");
+}
+
+async fn try_control(devnet: &Devnet, call: &str, params: Value) -> (bool, Value) {
+    let url = format!("{}/control/{call}", devnet.control_url());
+    let request = reqwest::Client::new().post(url).body(params.to_string());
+    let answer = request.send().await.unwrap();
+    (answer.status().is_success(), answer.json().await.unwrap())
+}
+
+pub fn header(template: &Value) -> BlockHeader {
+    let bytes = hex::decode(template["template"].as_str().unwrap()).unwrap();
+    BlockHeader::decode(&bytes).unwrap()
+}
+
+pub fn submission(header: &BlockHeader) -> Value {
+    json!({ "block_template": hex::encode(header.encode()) })
+}
+
+/// Searches a nonce whose hash meets (or misses) the difficulty of a template or job.
+pub fn solve(mut work: MinerWork, job: &Value, should_meet: bool) -> MinerWork {
+    let algorithm = job["algorithm"].as_str().unwrap().parse().unwrap();
+    let difficulty: Difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
+    let (target, mut hasher) = (difficulty.target(), Hasher::new());
+    while target.is_met_by(&hasher.hash(algorithm, &work.to_bytes()).unwrap()) != should_meet {
+        work.nonce += 1;
     }
+    work
 }
 
 /// Transfers as the wallet takes them.
@@ -110,6 +163,27 @@ pub fn build_params(payments: &[(&str, u64)], nonce: u64) -> Value {
     })
 }
 
+/// Has the wallet build a small payment to the address of "a".
+pub async fn build(devnet: &Devnet, nonce: u64) -> Value {
+    let params = build_params(&[(&devnet.control().address_of("a"), 5)], nonce);
+    ask(&devnet.wallet_url(), "build_transaction", params).await
+}
+
+/// Hands what the wallet built to the daemon, which must take it.
+pub async fn submit(devnet: &Devnet, built: &Value) {
+    let data = json!({ "data": built["tx_as_hex"] });
+    ask(&devnet.daemon_url(), "submit_transaction", data).await;
+}
+
+/// The daemon's WebSocket, subscribed to these events.
+pub async fn events(devnet: &Devnet, wanted: &[&str]) -> Socket {
+    let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
+    for event in wanted {
+        assert_eq!(socket.notify("subscribe", event).await["result"], true);
+    }
+    socket
+}
+
 /// A WebSocket to the simulation.
 pub struct Socket(WebSocketStream<MaybeTlsStream<TcpStream>>);
 
@@ -120,6 +194,12 @@ impl Socket {
 
     pub async fn send(&mut self, text: impl Into<String>) {
         self.0.send(Message::text(text.into())).await.unwrap();
+    }
+
+    /// The answer to `subscribe` or `unsubscribe`.
+    pub async fn notify(&mut self, method: &str, event: &str) -> Value {
+        self.send(request(method, json!({ "notify": event }))).await;
+        self.next().await.unwrap()
     }
 
     /// The next text, as JSON; nothing once the connection has ended.
