@@ -206,10 +206,6 @@ mod tests {
         }
     }
 
-    fn words() -> (String, String) {
-        ("KIND".into(), "text".into())
-    }
-
     fn replies<A>(replies: Vec<(bool, Result<A, ChainError>)>) -> Vec<Reply<A>> {
         let replies = replies.into_iter();
         replies
@@ -220,9 +216,9 @@ mod tests {
     #[test]
     fn a_block_accepted_anywhere_is_accepted_and_an_open_outcome_is_never_a_refusal() {
         use SubmitBlockAnswer::{Accepted, AlreadyInChain, Refused};
-        let refused = || {
-            let (kind, message) = words();
-            Refused { kind, message }
+        let refused = || Refused {
+            kind: "KIND".into(),
+            message: "text".into(),
         };
         let judge = |given| judge_block(replies(given)).expect("there are replies");
         let all = judge(vec![
@@ -256,13 +252,13 @@ mod tests {
     #[test]
     fn a_transaction_is_judged_by_the_trusted_with_the_most_patience() {
         use SubmitTransactionAnswer::{Accepted, Refused, TryLater};
-        let refused = || {
-            let (kind, message) = words();
-            Refused { kind, message }
+        let refused = || Refused {
+            kind: "KIND".into(),
+            message: "text".into(),
         };
-        let try_later = || {
-            let (kind, message) = words();
-            TryLater { kind, message }
+        let try_later = || TryLater {
+            kind: "KIND".into(),
+            message: "text".into(),
         };
         let judge = |given| judge_transaction(replies(given)).expect("there are replies");
         let lagging = judge(vec![(true, Ok(refused())), (false, Ok(Accepted))]);

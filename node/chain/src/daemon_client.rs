@@ -65,7 +65,7 @@ impl DaemonClient {
     async fn read_info(&self) -> Result<ChainInfo, ChainError> {
         let info = self
             .rpc
-            .call_and_read("get_info", None, InfoAnswer::read)
+            .read("get_info", Value::Null, InfoAnswer::read)
             .await?;
         if info.network != self.network {
             return Err(ChainError::WrongNetwork {
@@ -93,12 +93,12 @@ impl DaemonClient {
     async fn read_sync_status(&self) -> Result<SyncStatus, ChainError> {
         match self
             .rpc
-            .call_and_read("p2p_status", None, P2pAnswer::read)
+            .read("p2p_status", Value::Null, P2pAnswer::read)
             .await
         {
             // It has no parameters that could be wrong: the daemon has no peers to speak of.
             Err(error) if refusal::is_judgement(&error) => Ok(SyncStatus {
-                our_topoheight: self.rpc.call("get_topoheight", None).await?,
+                our_topoheight: self.rpc.call("get_topoheight", Value::Null).await?,
                 best_topoheight: None,
                 peers: 0,
             }),
@@ -109,10 +109,7 @@ impl DaemonClient {
     async fn read_template(&self, pool: &Address) -> Result<Template, ChainError> {
         let params = json!({"address": pool.as_str()});
         let read = |answer: TemplateAnswer| answer.read(pool);
-        let template = self
-            .rpc
-            .call_and_read("get_block_template", Some(params), read)
-            .await?;
+        let template = self.rpc.read("get_block_template", params, read).await?;
         Ok(Template {
             miner_reward_atomic: self.reward_atomic().await,
             ..template
@@ -121,11 +118,7 @@ impl DaemonClient {
 
     async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
         let params = json!({"block_template": hex::encode(header.encode())});
-        match self
-            .rpc
-            .call_and_read("submit_block", Some(params), expect_true)
-            .await
-        {
+        match self.rpc.read("submit_block", params, expect_true).await {
             Ok(()) => Ok(SubmitBlockAnswer::Accepted),
             Err(error) if refusal::is_judgement(&error) => {
                 let (kind, message) = refusal::words(&error);
@@ -160,21 +153,19 @@ impl DaemonClient {
                 .collect()
         };
         self.rpc
-            .call_and_read("get_blocks_range_by_topoheight", Some(params), read)
+            .read("get_blocks_range_by_topoheight", params, read)
             .await
     }
 
     /// The account's newest entry; None when it never had one.
     async fn read_nonce(&self, account: &Address) -> Result<Option<NonceEntry>, ChainError> {
         let params = json!({"address": account.as_str()});
-        let presence: Presence = self.rpc.call("has_nonce", Some(params.clone())).await?;
+        let presence: Presence = self.rpc.call("has_nonce", params.clone()).await?;
         if !presence.exist {
             return Ok(None);
         }
         let read = |newest: NonceAnswer| newest.read(None).map(Some);
-        self.rpc
-            .call_and_read("get_nonce", Some(params), read)
-            .await
+        self.rpc.read("get_nonce", params, read).await
     }
 
     /// `get_nonce_at_topoheight` answers only where the nonce changed, hence the walk from the top
@@ -195,7 +186,7 @@ impl DaemonClient {
             let read = |older: NonceAnswer| older.read(Some(previous));
             entry = self
                 .rpc
-                .call_and_read("get_nonce_at_topoheight", Some(params), read)
+                .read("get_nonce_at_topoheight", params, read)
                 .await?;
         }
         Err(ChainError::UnexpectedAnswer {
@@ -210,7 +201,7 @@ impl DaemonClient {
         let params = json!({"data": hex::encode(tx)});
         match self
             .rpc
-            .call_and_read("submit_transaction", Some(params), expect_true)
+            .read("submit_transaction", params, expect_true)
             .await
         {
             Ok(()) => Ok(SubmitTransactionAnswer::Accepted),

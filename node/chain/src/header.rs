@@ -163,15 +163,11 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     fn take<const N: usize>(&mut self, field: &'static str) -> Result<[u8; N], CodecError> {
-        let mut taken = [0; N];
-        let rest = &self.bytes[self.offset..];
-        let source = rest.get(..N).ok_or(CodecError::Truncated {
-            field,
-            bytes: self.bytes.len(),
-        })?;
-        taken.copy_from_slice(source);
+        let bytes = self.bytes.len();
+        let taken = self.bytes[self.offset..].first_chunk();
+        let taken = taken.ok_or(CodecError::Truncated { field, bytes })?;
         self.offset += N;
-        Ok(taken)
+        Ok(*taken)
     }
 
     fn hashes(&mut self, field: &'static str, count: usize) -> Result<Vec<Hash>, CodecError> {

@@ -9,11 +9,11 @@ use std::{
     time::Duration,
 };
 
-use reqwest::{Response, Url, redirect};
+use reqwest::{Url, redirect};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use crate::error::ChainError;
+use crate::{error::ChainError, network::Network};
 
 pub(crate) mod endpoint;
 
@@ -86,21 +86,20 @@ impl RpcClient {
         endpoint::authority(&self.url)
     }
 
-    /// Calls a method and returns its result as it is.
+    /// Calls a method and returns its result as it is. `Null` stands for no parameters.
     pub(crate) async fn call<T: DeserializeOwned>(
         &self,
         method: &'static str,
-        params: Option<Value>,
+        params: Value,
     ) -> Result<T, ChainError> {
-        self.call_and_read(method, params, |result: T| Ok(result))
-            .await
+        self.read(method, params, |result: T| Ok(result)).await
     }
 
     /// Calls a method and reads its result with `read`, whose error says what is wrong with it.
-    pub(crate) async fn call_and_read<T: DeserializeOwned, R>(
+    pub(crate) async fn read<T: DeserializeOwned, R>(
         &self,
         method: &'static str,
-        params: Option<Value>,
+        params: Value,
         read: impl FnOnce(T) -> Result<R, String>,
     ) -> Result<R, ChainError> {
         let result = self.request(method, params).await?;
@@ -110,53 +109,23 @@ impl RpcClient {
             .map_err(|problem| self.unexpected(method, problem, &result.to_string()))
     }
 
-    async fn request(
-        &self,
-        method: &'static str,
-        params: Option<Value>,
-    ) -> Result<Value, ChainError> {
+    async fn request(&self, method: &'static str, params: Value) -> Result<Value, ChainError> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let mut body = json!({"jsonrpc": "2.0", "id": id, "method": method});
-        if let Some(params) = params {
+        if !params.is_null() {
             // Methods without parameters refuse even an empty object.
             body["params"] = params;
         }
-        let mut request = self
-            .http
-            .post(self.url.clone())
-            .timeout(self.timeout)
-            .json(&body);
+        let post = self.http.post(self.url.clone());
+        let mut request = post.timeout(self.timeout).json(&body);
         if let Some(Credentials { username, password }) = &self.credentials {
             request = request.basic_auth(username, Some(password));
         }
-        let response = request
-            .send()
-            .await
-            .map_err(|error| self.failed(method, error))?;
+        let failed = |error| self.failed(method, error);
+        let mut response = request.send().await.map_err(failed)?;
         let status = response.status();
-        let answer = self.read_body(method, response).await?;
-        if !status.is_success() {
-            return Err(ChainError::HttpStatus {
-                endpoint: self.endpoint.clone(),
-                method,
-                status: status.as_u16(),
-                answer: excerpt(&String::from_utf8_lossy(&answer)),
-            });
-        }
-        self.unwrap_answer(method, id, &answer)
-    }
-
-    async fn read_body(
-        &self,
-        method: &'static str,
-        mut response: Response,
-    ) -> Result<Vec<u8>, ChainError> {
         let mut answer = Vec::new();
-        while let Some(chunk) = response
-            .chunk()
-            .await
-            .map_err(|error| self.failed(method, error))?
-        {
+        while let Some(chunk) = response.chunk().await.map_err(failed)? {
             if answer.len() + chunk.len() > ANSWER_SIZE_MAX {
                 return Err(ChainError::AnswerTooLarge {
                     endpoint: self.endpoint.clone(),
@@ -166,7 +135,15 @@ impl RpcClient {
             }
             answer.extend_from_slice(&chunk);
         }
-        Ok(answer)
+        if !status.is_success() {
+            return Err(ChainError::HttpStatus {
+                endpoint: self.endpoint.clone(),
+                method,
+                status: status.as_u16(),
+                answer: excerpt(&String::from_utf8_lossy(&answer)),
+            });
+        }
+        self.unwrap_answer(method, id, &answer)
     }
 
     fn unwrap_answer(
@@ -179,18 +156,13 @@ impl RpcClient {
             |problem: String| self.unexpected(method, problem, &String::from_utf8_lossy(answer));
         let envelope: Envelope =
             serde_json::from_slice(answer).map_err(|error| unexpected(error.to_string()))?;
-        if let Some(RpcError {
-            code,
-            kind,
-            message,
-        }) = envelope.error
-        {
+        if let Some(error) = envelope.error {
             return Err(ChainError::Rpc {
                 endpoint: self.endpoint.clone(),
                 method,
-                code,
-                kind: kind.map_or_else(|| UNSPECIFIED.to_owned(), |kind| excerpt(&kind)),
-                message: excerpt(&message),
+                code: error.code,
+                kind: excerpt(error.kind.as_deref().unwrap_or(UNSPECIFIED)),
+                message: excerpt(&error.message),
             });
         }
         if envelope.id != json!(id) {
@@ -262,6 +234,12 @@ struct RpcError {
     kind: Option<String>,
     #[serde(default)]
     message: String,
+}
+
+/// A network as daemons and wallets name it; older ones begin it with a capital.
+pub(crate) fn read_network(name: String) -> Result<Network, String> {
+    let network = name.to_ascii_lowercase().parse::<Network>();
+    network.map_err(|unknown| unknown.to_string())
 }
 
 /// Shortens foreign text and defuses its control characters, for errors and logs.

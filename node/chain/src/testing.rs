@@ -12,10 +12,11 @@ use axum::{
     Router,
     body::{Body, Bytes},
     extract::State,
-    http::{HeaderMap, Response, StatusCode},
+    http::{HeaderMap, StatusCode},
     routing::post,
 };
 use parking_lot::Mutex;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::{
     net::{TcpListener, TcpSocket},
@@ -34,6 +35,13 @@ pub(crate) fn pool() -> Address {
     Address::parse(POOL, Network::Devnet).expect("a recorded address")
 }
 
+/// Fails unless the text, mostly that of an error, has this part.
+#[track_caller]
+pub(crate) fn assert_says(text: impl ToString, part: &str) {
+    let text = text.to_string();
+    assert!(text.contains(part), "`{part}` is not in: {text}");
+}
+
 /// Waits until the condition holds.
 pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     let waiting = async {
@@ -41,9 +49,7 @@ pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
             time::sleep(Duration::from_millis(2)).await;
         }
     };
-    time::timeout(DEADLINE, waiting)
-        .await
-        .unwrap_or_else(|_| panic!("never happened: {what}"));
+    soon(what, waiting).await;
 }
 
 /// Bounds a future, so that a test fails instead of hanging.
@@ -125,11 +131,19 @@ impl FakeEndpoint {
         self.shared.requests.lock().clone()
     }
 
+    /// The methods that were called, in their order.
+    pub(crate) fn methods(&self) -> Vec<Value> {
+        let requests = self.requests().into_iter();
+        requests.map(|request| request["method"].clone()).collect()
+    }
+
     pub(crate) fn count(&self, method: &str) -> usize {
-        self.requests()
-            .iter()
-            .filter(|request| request["method"] == method)
-            .count()
+        self.methods().iter().filter(|it| *it == method).count()
+    }
+
+    /// Waits until the method was called more than so many times.
+    pub(crate) async fn called_more_than(&self, count: usize, method: &str) {
+        eventually(method, || self.count(method) > count).await;
     }
 
     pub(crate) fn authorizations(&self) -> Vec<Option<String>> {
@@ -141,7 +155,7 @@ async fn handle(
     State(shared): State<Arc<Shared>>,
     headers: HeaderMap,
     body: Bytes,
-) -> Response<Body> {
+) -> (StatusCode, Body) {
     let request: Value = serde_json::from_slice(&body).expect("our requests are JSON");
     let authorization = headers
         .get("authorization")
@@ -156,9 +170,7 @@ async fn handle(
         Reply::Raw(status, body) => (status, body),
         Reply::Never => future::pending().await,
     };
-    let mut response = Response::new(Body::from(body));
-    *response.status_mut() = StatusCode::from_u16(status).expect("a status");
-    response
+    (StatusCode::from_u16(status).expect("a status"), body.into())
 }
 
 /// A port on which nobody listens, and which nobody else gets while the tests run.
@@ -171,9 +183,11 @@ pub(crate) fn refused_url() -> String {
 }
 
 /// One recorded request with its answer.
-#[derive(Clone)]
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
 pub(crate) struct Exchange {
     pub(crate) endpoint: String,
+    #[serde(rename = "http_status")]
     pub(crate) status: u16,
     pub(crate) request: Value,
     pub(crate) response: Value,
@@ -202,11 +216,9 @@ impl Exchange {
     /// An exchange that was not recorded.
     pub(crate) fn made_up(method: &str, reply: Value) -> Self {
         Self {
-            endpoint: String::new(),
-            status: 200,
             request: json!({"method": method}),
             response: reply,
-            note: "made up".to_owned(),
+            ..Self::default()
         }
     }
 }
@@ -217,35 +229,24 @@ pub(crate) fn recorded() -> Vec<Exchange> {
         include_str!("../testdata/dag.jsonl"),
         include_str!("../testdata/payout.jsonl"),
     ];
-    let exchange = |line: &str| {
-        let line: Value = serde_json::from_str(line).expect("a recorded line is JSON");
-        Exchange {
-            endpoint: line["endpoint"].as_str().expect("an endpoint").to_owned(),
-            status: line["http_status"]
-                .as_u64()
-                .expect("a status")
-                .try_into()
-                .expect("small"),
-            request: line["request"].clone(),
-            response: line["response"].clone(),
-            note: line["note"].as_str().unwrap_or_default().to_owned(),
-        }
-    };
-    files
-        .iter()
-        .flat_map(|file| file.lines())
-        .map(exchange)
-        .collect()
+    files.into_iter().flat_map(exchanges_in).collect()
+}
+
+pub(crate) fn exchanges_in(file: &str) -> impl Iterator<Item = Exchange> {
+    file.lines()
+        .map(|line| serde_json::from_str(line).expect("a recorded exchange"))
+}
+
+/// All recorded calls of a method.
+pub(crate) fn recorded_calls(method: &str) -> impl Iterator<Item = Exchange> {
+    let all = recorded().into_iter();
+    all.filter(move |exchange| exchange.method() == method)
 }
 
 /// The first recorded exchange with this endpoint, method and note.
 pub(crate) fn exchange(endpoint: &str, method: &str, note: &str) -> Exchange {
-    let matches = |exchange: &Exchange| {
-        exchange.endpoint == endpoint && exchange.method() == method && exchange.note == note
-    };
-    recorded()
-        .into_iter()
-        .find(matches)
+    recorded_calls(method)
+        .find(|exchange| exchange.endpoint == endpoint && exchange.note == note)
         .unwrap_or_else(|| panic!("{endpoint} {method} ({note})"))
 }
 

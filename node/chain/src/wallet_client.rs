@@ -13,7 +13,7 @@ use crate::{
     error::ChainError,
     hash::Hash,
     network::Network,
-    rpc::{Credentials, RpcClient},
+    rpc::{Credentials, RpcClient, read_network},
     wallet::{BuiltTransaction, Transfer, Wallet, WalletSpend},
 };
 
@@ -52,13 +52,8 @@ impl WalletClient {
     }
 
     async fn read_address(&self) -> Result<String, ChainError> {
-        let read = |name: String| {
-            // Older wallets begin it with a capital, as older daemons do.
-            let name = name.to_ascii_lowercase();
-            name.parse::<Network>()
-                .map_err(|unknown| unknown.to_string())
-        };
-        let found = self.rpc.call_and_read("get_network", None, read).await?;
+        let asking = self.rpc.read("get_network", Value::Null, read_network);
+        let found = asking.await?;
         if found != self.network {
             return Err(ChainError::WrongNetwork {
                 endpoint: self.rpc.endpoint().to_owned(),
@@ -71,7 +66,7 @@ impl WalletClient {
                 .map(|address| address.as_str().to_owned())
                 .map_err(|error| error.to_string())
         };
-        self.rpc.call_and_read("get_address", None, read).await
+        self.rpc.read("get_address", Value::Null, read).await
     }
 
     async fn clear_cache(&self) -> Result<(), ChainError> {
@@ -82,7 +77,7 @@ impl WalletClient {
                 Err("the cache was not cleared".to_owned())
             }
         };
-        self.rpc.call_and_read("clear_tx_cache", None, read).await
+        self.rpc.read("clear_tx_cache", Value::Null, read).await
     }
 
     async fn build_and_check(
@@ -115,10 +110,7 @@ impl WalletClient {
                 Err(error) => Err(format!("tx_as_hex: {error}")),
             }
         };
-        let (answer, bytes) = self
-            .rpc
-            .call_and_read("build_transaction", Some(params), read)
-            .await?;
+        let (answer, bytes) = self.rpc.read("build_transaction", params, read).await?;
         self.check(&answer, &bytes, &own_address, transfers, nonce)?;
         let named = answer
             .data
@@ -250,18 +242,15 @@ impl Wallet for WalletClient {
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>> {
-        Box::pin(self.rpc.call("is_online", None))
+        Box::pin(self.rpc.call("is_online", Value::Null))
     }
 
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
-        Box::pin(self.rpc.call("get_topoheight", None))
+        Box::pin(self.rpc.call("get_topoheight", Value::Null))
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
-        Box::pin(
-            self.rpc
-                .call("get_balance", Some(json!({"asset": NATIVE_ASSET}))),
-        )
+        Box::pin(self.rpc.call("get_balance", json!({"asset": NATIVE_ASSET})))
     }
 
     fn spends(&self, from_nonce: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
@@ -273,7 +262,7 @@ impl Wallet for WalletClient {
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
         let params = json!({"transfers": on_wire(transfers)});
-        Box::pin(self.rpc.call("estimate_fees", Some(params)))
+        Box::pin(self.rpc.call("estimate_fees", params))
     }
 
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {

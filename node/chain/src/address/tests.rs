@@ -66,31 +66,19 @@ fn the_same_key_has_another_text_on_test_networks() -> anyhow::Result<()> {
 
 #[test]
 fn invalid_vectors_are_refused_on_every_network() {
-    for refused in vectors().invalid {
+    for Refused { address, why } in vectors().invalid {
         for network in [Network::Mainnet, Network::Testnet] {
-            assert!(
-                Address::parse(&refused.address, network).is_err(),
-                "{}",
-                refused.why
-            );
+            assert!(Address::parse(&address, network).is_err(), "{why}");
         }
-        let json = serde_json::Value::String(refused.address);
-        assert!(
-            serde_json::from_value::<Address>(json).is_err(),
-            "{}",
-            refused.why
-        );
+        let json = serde_json::Value::String(address);
+        assert!(serde_json::from_value::<Address>(json).is_err(), "{why}");
     }
 }
 
 #[test]
 fn what_the_official_parser_accepts_but_cannot_be_paid_is_refused() {
-    for refused in vectors().pool_must_reject {
-        assert!(
-            Address::parse(&refused.address, Network::Mainnet).is_err(),
-            "{}",
-            refused.why
-        );
+    for Refused { address, why } in vectors().pool_must_reject {
+        assert!(Address::parse(&address, Network::Mainnet).is_err(), "{why}");
     }
 }
 
@@ -105,46 +93,24 @@ fn what_was_copied_along_unseen_is_named() {
 
 #[test]
 fn refusals_name_their_reason() {
-    let parse = |text: &str, network| Address::parse(text, network).expect_err("refused");
-    let integrated = &vectors().integrated[0].address;
-    assert_eq!(
-        parse(integrated, Network::Testnet),
-        AddressError::Integrated
-    );
-    let main = Network::Mainnet;
-    let case = |text| parse(text, main);
-    assert_eq!(
-        case("xel:lllllllllllllllllllllllllllllllllllllllllllllllllllsq9evyz4"),
-        AddressError::NotAPoint
-    );
-    assert_eq!(
-        case("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqyuu06xc"),
-        AddressError::UnknownKind(2)
-    );
-    assert_eq!(
-        case("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqqqnf48q5"),
-        AddressError::WrongLength { bytes: 34 }
-    );
-    assert_eq!(
-        case("XEL:VS3MFYYWT0FJYS0RGSLUE7MM4WR23XDGEJSJK0LD7F2KXNG4D4NQQNKDUFZ"),
-        AddressError::UpperCase
-    );
-    assert_eq!(
-        case("vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz"),
-        AddressError::NoPrefix
-    );
-    assert_eq!(
-        case("btc:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqq64kqkj"),
-        AddressError::UnknownPrefix
-    );
-    assert_eq!(
-        case("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufq"),
-        AddressError::Checksum
-    );
-    assert!(matches!(
-        case(&"x:".repeat(5000)),
-        AddressError::TooLong { .. }
-    ));
+    use AddressError::*;
+    let integrated = Address::parse(&vectors().integrated[0].address, Network::Testnet);
+    assert_eq!(integrated, Err(Integrated));
+    let case = |text: &str| Address::parse(text, Network::Mainnet).expect_err("refused");
+    let key = "vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nq";
+    let no_point = "xel:lllllllllllllllllllllllllllllllllllllllllllllllllllsq9evyz4";
+    for (text, reason) in [
+        (no_point.to_owned(), NotAPoint),
+        (format!("xel:{key}yuu06xc"), UnknownKind(2)),
+        (format!("xel:{key}qqqnf48q5"), WrongLength { bytes: 34 }),
+        (format!("xel:{key}qnkdufz").to_uppercase(), UpperCase),
+        (format!("{key}qnkdufz"), NoPrefix),
+        (format!("btc:{key}q64kqkj"), UnknownPrefix),
+        (format!("xel:{key}qnkdufq"), Checksum),
+    ] {
+        assert_eq!(case(&text), reason, "{text}");
+    }
+    assert!(matches!(case(&"x:".repeat(5000)), TooLong { .. }));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::{
     daemon::{ChainBlock, ChainInfo, Execution, OrderedBlock, SyncStatus, Template},
     hash::Hash,
     header::BlockHeader,
-    network::Network,
+    rpc::read_network,
 };
 
 #[derive(Deserialize)]
@@ -29,12 +29,7 @@ pub(super) struct InfoAnswer {
 impl InfoAnswer {
     pub(super) fn read(self) -> Result<ChainInfo, String> {
         Ok(ChainInfo {
-            // Older daemons begin it with a capital.
-            network: self
-                .network
-                .to_ascii_lowercase()
-                .parse::<Network>()
-                .map_err(|error| error.to_string())?,
+            network: read_network(self.network)?,
             height: self.height,
             topoheight: self.topoheight,
             stable_height: self.stableheight,
@@ -200,15 +195,10 @@ impl NonceAnswer {
         {
             return Err("the entry before is not older".to_owned());
         }
-        let Self {
-            nonce,
-            previous_topoheight,
-            ..
-        } = self;
         Ok(NonceEntry {
-            nonce,
+            nonce: self.nonce,
             topoheight,
-            previous_topoheight,
+            previous_topoheight: self.previous_topoheight,
         })
     }
 }

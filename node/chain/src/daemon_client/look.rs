@@ -35,18 +35,13 @@ impl DaemonClient {
     async fn find_block(&self, hash: Hash) -> Result<ChainBlock, ChainError> {
         let params = json!({"hash": hash, "include_txs": false});
         let read = |answer: BlockAnswer| answer.read(hash);
-        self.rpc
-            .call_and_read("get_block_by_hash", Some(params), read)
-            .await
+        self.rpc.read("get_block_by_hash", params, read).await
     }
 
     pub(super) async fn read_execution(&self, tx: Hash) -> Result<Option<Execution>, ChainError> {
         let params = json!({"hash": tx});
-        let executor: Result<ExecutorAnswer, _> = self
-            .rpc
-            .call("get_transaction_executor", Some(params))
-            .await;
-        match executor {
+        let method = "get_transaction_executor";
+        match self.rpc.call::<ExecutorAnswer>(method, params).await {
             Err(error) if refusal::is_refusal(&error) => {}
             answer => return answer.map(|executor| Some(executor.into())),
         }
@@ -81,16 +76,13 @@ impl DaemonClient {
         let read = |[known]: [Option<TransactionAnswer>; 1]| {
             known.map(|known| known.check(tx)).transpose()
         };
-        self.rpc
-            .call_and_read("get_transactions", Some(params), read)
-            .await
+        self.rpc.read("get_transactions", params, read).await
     }
 
     /// The account's transactions in the mempool.
     async fn pending_of(&self, account: &str) -> Result<Vec<Hash>, ChainError> {
         let params = json!({"address": account});
-        let pending: Result<MempoolAnswer, _> =
-            self.rpc.call("get_mempool_cache", Some(params)).await;
+        let pending: Result<MempoolAnswer, _> = self.rpc.call("get_mempool_cache", params).await;
         match pending {
             // The only thing that this method refuses about an account of the right network is to
             // say nothing.

@@ -1,7 +1,9 @@
 use raftpool_pow::Algorithm;
 
 use super::*;
-use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, pool, recorded};
+use crate::testing::{
+    Exchange, FakeEndpoint, POOL, Reply, assert_says, exchange, pool, recorded_calls,
+};
 
 mod blocks;
 mod rewards;
@@ -17,10 +19,7 @@ fn client(endpoint: &FakeEndpoint) -> DaemonClient {
 
 /// A daemon that answers with these recorded exchanges in their order.
 async fn replay(exchanges: &[&Exchange]) -> (FakeEndpoint, DaemonClient) {
-    let exchanges = exchanges
-        .iter()
-        .map(|exchange| (*exchange).clone())
-        .collect();
+    let exchanges = exchanges.iter().copied().cloned().collect();
     let endpoint = FakeEndpoint::replaying(exchanges).await;
     let client = client(&endpoint);
     (endpoint, client)
@@ -118,11 +117,8 @@ async fn one_peer_cannot_make_the_daemon_look_behind() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn every_recorded_template_is_read() -> anyhow::Result<()> {
-    let templates: Vec<Exchange> = recorded()
-        .into_iter()
-        .filter(|exchange| {
-            exchange.method() == "get_block_template" && exchange.response["result"].is_object()
-        })
+    let templates: Vec<Exchange> = recorded_calls("get_block_template")
+        .filter(|exchange| exchange.response["result"].is_object())
         .collect();
     assert!(templates.len() >= 4);
     for recorded in templates {
@@ -143,23 +139,17 @@ async fn every_recorded_template_is_read() -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_template_that_does_not_fit_is_refused() {
     let good = exchange("daemon", "get_block_template", "").response["result"].clone();
-    let mut other_height = good.clone();
-    other_height["height"] = json!(10);
-    let mut other_algorithm = good.clone();
-    other_algorithm["algorithm"] = json!("xel/v9");
-    let mut no_difficulty = good.clone();
-    no_difficulty["difficulty"] = json!("0");
-    let mut short = good.clone();
-    short["template"] = json!("0600");
-    for (answer, problem) in [
-        (other_height, "height 9"),
-        (other_algorithm, "unknown algorithm"),
-        (no_difficulty, "difficulty `0`"),
-        (short, "ends after 2 bytes"),
+    for (field, value, problem) in [
+        ("height", json!(10), "height 9"),
+        ("algorithm", json!("xel/v9"), "unknown algorithm"),
+        ("difficulty", json!("0"), "difficulty `0`"),
+        ("template", json!("0600"), "ends after 2 bytes"),
     ] {
+        let mut answer = good.clone();
+        answer[field] = value;
         let (_endpoint, client) = answering(Reply::result(answer)).await;
         let error = client.template(&pool()).await.expect_err(problem);
-        assert!(error.to_string().contains(problem), "{error}");
+        assert_says(&error, problem);
     }
     let (_endpoint, client) = answering(Reply::result(good)).await;
     let own = Address::parse(
@@ -170,7 +160,7 @@ async fn a_template_that_does_not_fit_is_refused() {
         .template(&own.expect("an address"))
         .await
         .expect_err("another key");
-    assert!(error.to_string().contains("pays another key"), "{error}");
+    assert_says(&error, "pays another key");
 }
 
 #[tokio::test]
@@ -186,12 +176,9 @@ async fn difficulties_beyond_64_bits_are_read() -> anyhow::Result<()> {
 #[tokio::test]
 async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()> {
     let mut seen = [0; 3];
-    for recorded in recorded() {
+    for recorded in recorded_calls("submit_block") {
         let bytes = hex::decode(recorded.param("block_template"))?;
-        let (true, Ok(header)) = (
-            recorded.method() == "submit_block",
-            BlockHeader::decode(&bytes),
-        ) else {
+        let Ok(header) = BlockHeader::decode(&bytes) else {
             continue;
         };
         let (endpoint, client) = replay(&[&recorded]).await;

@@ -9,7 +9,8 @@ use super::*;
 use crate::{
     daemon_client::DaemonClient,
     testing::{
-        DEADLINE, FakeDaemon, FakeEndpoint, Reply, eventually, exchange, pool, refused_url, soon,
+        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_says, eventually, exchange, pool,
+        refused_url, soon,
     },
 };
 
@@ -50,6 +51,14 @@ fn is_healthy(set: &DaemonSet) -> Vec<bool> {
     set.health().iter().map(|health| health.healthy).collect()
 }
 
+async fn health_becomes(set: &DaemonSet, expected: &[bool], what: &str) {
+    eventually(what, || is_healthy(set) == expected).await;
+}
+
+async fn template(set: &DaemonSet) -> Template {
+    set.template(&pool()).await.expect("a template")
+}
+
 fn problem(set: &DaemonSet, index: usize) -> String {
     set.health()[index].problem.clone().unwrap_or_default()
 }
@@ -68,15 +77,8 @@ async fn reads_go_to_the_first_fail_over_and_return() {
 
     first.set(|state| state.trouble = Some(Reply::Raw(503, b"starting".to_vec())));
     assert_eq!(nonce(&set).await, 2, "without waiting for a health check");
-    eventually("the first is unhealthy", || {
-        is_healthy(&set) == [false, true]
-    })
-    .await;
-    assert!(
-        problem(&set, 0).contains("HTTP status 503: starting"),
-        "{}",
-        problem(&set, 0)
-    );
+    health_becomes(&set, &[false, true], "the first is unhealthy").await;
+    assert_says(problem(&set, 0), "HTTP status 503: starting");
     assert_eq!(set.health()[0].height, None);
     // It has no opinion now, and is missed.
     let missing = set.missing_opinions();
@@ -84,7 +86,7 @@ async fn reads_go_to_the_first_fail_over_and_return() {
     assert_eq!(missing[0].0, set.health()[0].name);
 
     first.set(|state| state.trouble = None);
-    eventually("the first is back", || is_healthy(&set) == [true, true]).await;
+    health_becomes(&set, &[true, true], "the first is back").await;
     assert_eq!(nonce(&set).await, 1);
     assert_eq!(set.health()[0].height, Some(100));
     assert!(set.missing_opinions().is_empty());
@@ -143,18 +145,12 @@ async fn another_network_is_named_and_never_used() {
         [false, true],
         "its height is no measure for others"
     );
-    let template = set.template(&pool()).await.expect("the right one");
+    let template = template(&set).await;
     set.submit_block(&template.header)
         .await
         .expect("the right one");
     set.submit_transaction(&[1]).await.expect("the right one");
-    let used: Vec<String> = wrong
-        .endpoint
-        .requests()
-        .iter()
-        .map(|request| request["method"].as_str().unwrap_or_default().to_owned())
-        .collect();
-    assert_eq!(used, ["get_info"]);
+    assert_eq!(wrong.endpoint.methods(), ["get_info"]);
 }
 
 #[tokio::test]
@@ -166,12 +162,7 @@ async fn a_trait_object_on_another_network_is_refused_too() {
         .info()
         .await
         .expect_err("the client is for devnet, the set for mainnet");
-    assert!(
-        error
-            .to_string()
-            .contains("is on devnet, the pool is configured for mainnet"),
-        "{error}"
-    );
+    assert_says(&error, "is on devnet, the pool is configured for mainnet");
 }
 
 #[tokio::test]
@@ -182,26 +173,15 @@ async fn a_daemon_behind_the_list_or_behind_its_peers_is_not_read() {
     eventually("the second moved", || set.health()[1].height == Some(108)).await;
     assert_eq!(is_healthy(&set), [true, true], "eight behind is usual");
     second.set(|state| state.height = 109);
-    eventually("the first is too far behind", || {
-        is_healthy(&set) == [false, true]
-    })
-    .await;
-    assert!(
-        problem(&set, 0).contains("topoheight 100"),
-        "{}",
-        problem(&set, 0)
-    );
+    health_becomes(&set, &[false, true], "the first is too far behind").await;
+    assert_says(problem(&set, 0), "topoheight 100");
     assert_eq!(set.info().await.expect("the second").height, 109);
 
     first.set(|state| state.height = 109);
-    eventually("the first caught up", || is_healthy(&set) == [true, true]).await;
+    health_becomes(&set, &[true, true], "the first caught up").await;
     first.set(|state| state.peers_topoheight = Some(118));
-    eventually("the peers are ahead", || is_healthy(&set) == [false, true]).await;
-    assert!(
-        problem(&set, 0).contains("still syncing"),
-        "{}",
-        problem(&set, 0)
-    );
+    health_becomes(&set, &[false, true], "the peers are ahead").await;
+    assert_says(problem(&set, 0), "still syncing");
 }
 
 /// A daemon whose number of peers can be changed; it looks synced with any.
@@ -233,16 +213,12 @@ async fn a_daemon_that_stays_without_peers_is_not_used_until_it_has_some() {
     assert_eq!(is_healthy(&set), [true]);
     let alone = std::time::Instant::now();
     peers.store(0, Ordering::Relaxed);
-    eventually("it is cut off", || is_healthy(&set) == [false]).await;
+    health_becomes(&set, &[false], "it is cut off").await;
     assert!(alone.elapsed() >= settings.alone_max, "after a grace");
-    assert!(
-        problem(&set, 0).contains("no peers"),
-        "{}",
-        problem(&set, 0)
-    );
+    assert_says(problem(&set, 0), "no peers");
     assert!(set.info().await.is_err());
     peers.store(1, Ordering::Relaxed);
-    eventually("it is back", || is_healthy(&set) == [true]).await;
+    health_becomes(&set, &[true], "it is back").await;
 }
 
 #[tokio::test]
@@ -279,15 +255,9 @@ async fn without_a_healthy_daemon_every_problem_is_listed() {
         panic!("{error:?}")
     };
     assert_eq!(problems.len(), 2);
-    let text = error.to_string();
-    assert!(
-        text.contains("cannot be reached") && text.contains("refused"),
-        "{text}"
-    );
-    assert!(
-        text.contains("at topoheight 100, its peers at 5000"),
-        "{text}"
-    );
+    assert_says(&error, "cannot be reached");
+    assert_says(&error, "refused");
+    assert_says(&error, "at topoheight 100, its peers at 5000");
     assert!(!error.is_ambiguous());
     for error in [
         set.is_pending(Hash([1; 32])).await.map(drop),
@@ -305,7 +275,7 @@ async fn without_a_healthy_daemon_every_problem_is_listed() {
 #[tokio::test]
 async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
     let (first, second, set) = two(QUICK).await;
-    let template = set.template(&pool()).await.expect("a template");
+    let template = template(&set).await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
     let answer = set.submit_block(&template.header).await.expect("an answer");
     assert_eq!(answer, SubmitBlockAnswer::Accepted);
@@ -327,7 +297,7 @@ async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
 #[tokio::test]
 async fn the_others_get_a_block_although_the_first_hangs_or_nobody_waits() {
     let (first, second, set) = two(ONCE).await;
-    let template = set.template(&pool()).await.expect("a template");
+    let template = template(&set).await;
     first.set(|state| state.submit = Reply::Never);
     let answer = soon("the second's answer", set.submit_block(&template.header)).await;
     assert_eq!(answer.expect("an answer"), SubmitBlockAnswer::Accepted);
@@ -343,7 +313,7 @@ async fn the_others_get_a_block_although_the_first_hangs_or_nobody_waits() {
 #[tokio::test]
 async fn a_lost_answer_to_a_block_is_open() {
     let (first, second, set) = two(ONCE).await;
-    let template = set.template(&pool()).await.expect("a template");
+    let template = template(&set).await;
     first.set(|state| state.submit = Reply::Raw(200, Vec::new()));
     second.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
     let error = set
@@ -357,12 +327,9 @@ async fn a_lost_answer_to_a_block_is_open() {
 async fn a_block_goes_first_to_the_source_of_its_template() {
     let (first, second, set) = two(QUICK).await;
     first.set(|state| state.trouble = Some(Reply::Raw(503, Vec::new())));
-    let template = set
-        .template(&pool())
-        .await
-        .expect("a template of the second");
+    let template = template(&set).await;
     first.set(|state| state.trouble = None);
-    eventually("both are healthy", || is_healthy(&set) == [true, true]).await;
+    health_becomes(&set, &[true, true], "both are healthy").await;
     second.set(|state| state.submit = Reply::Never);
     assert_eq!(set.sending_order(Some(1)), [1, 0]);
     let answer = set
@@ -389,7 +356,7 @@ async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
     );
 
     second.set(|state| state.height = 50);
-    eventually("the second lags", || is_healthy(&set) == [true, false]).await;
+    health_becomes(&set, &[true, false], "the second lags").await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TX_FEE", "too low"));
     let answer = set.submit_transaction(&[7]).await.expect("an answer");
     assert!(

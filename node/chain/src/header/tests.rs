@@ -2,6 +2,7 @@ use proptest::{collection::vec, prelude::*};
 use serde::Deserialize;
 
 use super::*;
+use crate::testing::exchanges_in;
 
 #[derive(Deserialize)]
 struct Vector {
@@ -44,11 +45,10 @@ fn vectors_give_their_work_and_block_hashes() -> anyhow::Result<()> {
 #[test]
 fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Result<()> {
     let mut compared = 0;
-    for line in include_str!("../../testdata/daemon-rpc.jsonl").lines() {
-        let exchange: serde_json::Value = serde_json::from_str(line)?;
+    for exchange in exchanges_in(include_str!("../../testdata/daemon-rpc.jsonl")) {
         let (Some(template), Some(work)) = (
-            exchange["request"]["params"]["template"].as_str(),
-            exchange["response"]["result"]["miner_work"].as_str(),
+            exchange.request["params"]["template"].as_str(),
+            exchange.response["result"]["miner_work"].as_str(),
         ) else {
             continue;
         };
@@ -64,25 +64,13 @@ fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Res
 fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::Result<()> {
     let mut submitted = Vec::new();
     let mut seen = 0;
-    for line in include_str!("../../testdata/dag.jsonl").lines() {
-        let exchange: serde_json::Value = serde_json::from_str(line)?;
-        if let Some(template) = exchange["request"]["params"]["block_template"].as_str() {
-            submitted.push(
-                BlockHeader::decode(&hex::decode(template)?)?
-                    .block_hash()
-                    .to_string(),
-            );
+    for exchange in exchanges_in(include_str!("../../testdata/dag.jsonl")) {
+        if let Some(template) = exchange.request["params"]["block_template"].as_str() {
+            let header = BlockHeader::decode(&hex::decode(template)?)?;
+            submitted.push(serde_json::json!(header.block_hash()));
         }
-        for block in exchange["response"]["result"]
-            .as_array()
-            .into_iter()
-            .flatten()
-        {
-            seen += usize::from(
-                submitted
-                    .iter()
-                    .any(|hash| Some(hash.as_str()) == block["hash"].as_str()),
-            );
+        for block in exchange.response["result"].as_array().into_iter().flatten() {
+            seen += usize::from(submitted.contains(&block["hash"]));
         }
     }
     assert!(
@@ -97,20 +85,13 @@ fn broken_headers_are_refused_by_name() {
     let header = example();
     let bytes = header.encode();
     let decode = |bytes: &[u8]| BlockHeader::decode(bytes).expect_err("refused");
-    assert_eq!(
-        decode(&[]),
-        CodecError::Truncated {
-            field: "version",
-            bytes: 0
-        }
-    );
-    assert_eq!(
-        decode(&bytes[..bytes.len() - 1]),
-        CodecError::Truncated {
-            field: "miner key",
-            bytes: bytes.len() - 1
-        }
-    );
+    for (field, length) in [("version", 0), ("miner key", bytes.len() - 1)] {
+        let truncated = CodecError::Truncated {
+            field,
+            bytes: length,
+        };
+        assert_eq!(decode(&bytes[..length]), truncated);
+    }
     assert_eq!(
         decode(&[bytes.as_slice(), &[0]].concat()),
         CodecError::TrailingBytes { bytes: 1 }

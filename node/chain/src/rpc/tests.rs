@@ -15,7 +15,7 @@ fn client(url: &str, timeout: Duration) -> RpcClient {
 
 async fn error_of(url: &str, timeout: Duration) -> ChainError {
     let client = client(url, timeout);
-    let call = client.call::<Value>("get_info", None);
+    let call = client.call::<Value>("get_info", Value::Null);
     soon("a failing call", call)
         .await
         .expect_err("the call fails")
@@ -37,10 +37,10 @@ async fn methods_without_parameters_are_called_without_params() -> anyhow::Resul
     let endpoint =
         FakeEndpoint::start(|_| Reply::result(json!(18_446_744_073_709_551_615_u64))).await;
     let client = client(&endpoint.url, LONG);
-    let nonce: u64 = client.call("get_height", None).await?;
+    let nonce: u64 = client.call("get_height", Value::Null).await?;
     assert_eq!(nonce, u64::MAX);
     client
-        .call::<Value>("get_nonce", Some(json!({"address": "a"})))
+        .call::<Value>("get_nonce", json!({"address": "a"}))
         .await?;
     assert_eq!(
         endpoint.requests(),
@@ -231,7 +231,7 @@ async fn credentials_are_sent_but_never_shown() -> anyhow::Result<()> {
     };
     let client = RpcClient::new("wallet", &endpoint.url, Some(credentials), LONG)?;
     let error = client
-        .call::<Value>("get_address", None)
+        .call::<Value>("get_address", Value::Null)
         .await
         .expect_err("401");
     let shown = format!("{client:?} {error:?} {error}");

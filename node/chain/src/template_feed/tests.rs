@@ -23,6 +23,7 @@ use crate::{
 
 type Receiver = watch::Receiver<Option<Arc<Template>>>;
 
+const TEMPLATE: &str = "get_block_template";
 const OFTEN: Duration = Duration::from_millis(10);
 const NEVER: Duration = Duration::from_secs(3600);
 
@@ -38,6 +39,10 @@ async fn daemons_checked_every(interval: Duration, fake: &FakeDaemon) -> Arc<Dae
         ..HealthSettings::default()
     };
     DaemonSet::start_with(vec![daemon], Network::Devnet, settings)
+}
+
+fn newest_height(receiver: &Receiver) -> Option<u64> {
+    receiver.borrow().as_ref().map(|template| template.height)
 }
 
 async fn height_reached(receiver: &mut Receiver, height: u64) -> Arc<Template> {
@@ -103,6 +108,14 @@ impl FakeEvents {
         }
     }
 
+    /// A feed that has subscribed here and has its first template.
+    async fn followed_by(&mut self, daemons: Arc<dyn MiningDaemon>) -> Receiver {
+        let mut receiver = TemplateFeed::start(daemons, vec![self.url.clone()], pool(), NEVER);
+        self.subscribed().await;
+        height_reached(&mut receiver, 101).await;
+        receiver
+    }
+
     async fn subscribed(&mut self) {
         for expected in ["\"new_block_template\"", "\"new_block\""] {
             let name = soon("the subscription", self.subscriptions.recv()).await;
@@ -147,10 +160,7 @@ async fn every_poll_gives_a_fresh_template_of_the_same_work() {
 async fn events_bring_the_next_template_and_repeated_ones_bring_nothing() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    let urls = vec![events.url.clone()];
-    let mut receiver = TemplateFeed::start(daemons(&fake).await, urls, pool(), NEVER);
-    events.subscribed().await;
-    height_reached(&mut receiver, 101).await;
+    let mut receiver = events.followed_by(daemons(&fake).await).await;
 
     for (height, event) in [(101, "new_block"), (102, "new_block_template")] {
         fake.set(|state| state.height = height);
@@ -158,12 +168,9 @@ async fn events_bring_the_next_template_and_repeated_ones_bring_nothing() {
         height_reached(&mut receiver, height + 1).await;
     }
     receiver.mark_unchanged();
-    let asked = fake.endpoint.count("get_block_template");
+    let asked = fake.endpoint.count(TEMPLATE);
     events.announce("new_block");
-    eventually("it asks", || {
-        fake.endpoint.count("get_block_template") > asked
-    })
-    .await;
+    fake.endpoint.called_more_than(asked, TEMPLATE).await;
     fake.set(|state| state.height = 103);
     events.announce("new_block");
     height_reached(&mut receiver, 104).await;
@@ -197,10 +204,7 @@ async fn the_last_template_stays_while_the_daemon_is_down() {
         fake.endpoint.requests().len() > asked + 2
     })
     .await;
-    assert_eq!(
-        receiver.borrow().as_ref().map(|template| template.height),
-        Some(101)
-    );
+    assert_eq!(newest_height(&receiver), Some(101));
     fake.set(|state| {
         state.trouble = None;
         state.height = 105;
@@ -252,15 +256,9 @@ async fn a_lower_template_is_believed_only_when_it_stays() {
     assert!(!feed.offer(low.clone(), true) && !feed.offer(low.clone(), true));
     assert!(!feed.offer(high.clone(), false), "the same work again");
     assert!(!feed.offer(low.clone(), true) && !feed.offer(low.clone(), true));
-    assert_eq!(
-        receiver.borrow().as_ref().map(|template| template.height),
-        Some(111)
-    );
+    assert_eq!(newest_height(&receiver), Some(111));
     assert!(feed.offer(low, true), "the chain was rewound");
-    assert_eq!(
-        receiver.borrow().as_ref().map(|template| template.height),
-        Some(108)
-    );
+    assert_eq!(newest_height(&receiver), Some(108));
     assert!(feed.offer(high, false));
 }
 
@@ -268,19 +266,13 @@ async fn a_lower_template_is_believed_only_when_it_stays() {
 async fn a_template_that_failed_after_an_event_is_asked_for_again() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    let urls = vec![events.url.clone()];
     // One check only, so that the set stays healthy and really asks.
     let set = daemons_checked_every(NEVER, &fake).await;
-    let mut receiver = TemplateFeed::start(set, urls, pool(), NEVER);
-    events.subscribed().await;
-    height_reached(&mut receiver, 101).await;
+    let mut receiver = events.followed_by(set).await;
     fake.set(|state| state.trouble = Some(Reply::error(-32603, "INTERNAL", "busy")));
-    let asked = fake.endpoint.count("get_block_template");
+    let asked = fake.endpoint.count(TEMPLATE);
     events.announce("new_block");
-    eventually("it asks", || {
-        fake.endpoint.count("get_block_template") > asked
-    })
-    .await;
+    fake.endpoint.called_more_than(asked, TEMPLATE).await;
     fake.set(|state| {
         state.trouble = None;
         state.height = 101;
@@ -330,11 +322,8 @@ impl MiningDaemon for Elsewhere {
 async fn templates_from_elsewhere_are_followed_although_a_local_daemon_sends_events() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    let urls = vec![events.url.clone()];
     let elsewhere = Arc::new(Elsewhere(daemons(&fake).await));
-    let mut receiver = TemplateFeed::start(elsewhere, urls, pool(), NEVER);
-    events.subscribed().await;
-    height_reached(&mut receiver, 101).await;
+    let mut receiver = events.followed_by(elsewhere).await;
     // The new connection itself is a hint, but only once.
     for height in [101, 102] {
         fake.set(|state| state.height = height);

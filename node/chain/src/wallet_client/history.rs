@@ -76,7 +76,7 @@ impl WalletClient {
         }
         let read = |entries: Vec<RawEntry>| entries.into_iter().map(HistoryEntry::read).collect();
         let method = "list_transactions";
-        self.rpc.call_and_read(method, Some(params), read).await
+        self.rpc.read(method, params, read).await
     }
 }
 

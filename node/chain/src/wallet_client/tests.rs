@@ -1,12 +1,16 @@
 use super::*;
-use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, recorded};
+use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, assert_says, exchange, recorded_calls};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
+const FIRST_PAYOUT: &str = "payout 1: build, no broadcast";
+
+fn client(endpoint: &FakeEndpoint) -> WalletClient {
+    WalletClient::new(&endpoint.url, "u", "p", Network::Devnet, TIMEOUT).expect("a plain URL")
+}
 
 async fn replay(exchanges: Vec<Exchange>) -> (FakeEndpoint, WalletClient) {
     let endpoint = FakeEndpoint::replaying(exchanges).await;
-    let client =
-        WalletClient::new(&endpoint.url, "u", "p", Network::Devnet, TIMEOUT).expect("a plain URL");
+    let client = client(&endpoint);
     (endpoint, client)
 }
 
@@ -25,19 +29,12 @@ fn before(build: Exchange) -> Vec<Exchange> {
 }
 
 fn transfers(recorded: &Exchange) -> Vec<Transfer> {
-    let list = recorded.request["params"]["transfers"]
-        .as_array()
-        .cloned()
-        .unwrap_or_default();
+    let list = recorded.request["params"]["transfers"].as_array();
     let transfer = |transfer: &Value| Transfer {
-        destination: Address::parse(
-            transfer["destination"].as_str().unwrap_or_default(),
-            Network::Devnet,
-        )
-        .expect("a recorded address"),
+        destination: Address::deserialize(&transfer["destination"]).expect("a recorded address"),
         amount_atomic: transfer["amount"].as_u64().unwrap_or_default(),
     };
-    list.iter().map(transfer).collect()
+    list.into_iter().flatten().map(transfer).collect()
 }
 
 fn nonce(recorded: &Exchange) -> u64 {
@@ -192,7 +189,7 @@ async fn read_nonces(
     let entries = entries(spends, coinbases);
     let answer = move |request: &Value| Reply::result(list(&entries, &request["params"], habit));
     let endpoint = FakeEndpoint::start(answer).await;
-    let client = WalletClient::new(&endpoint.url, "u", "p", Network::Devnet, TIMEOUT)?;
+    let client = client(&endpoint);
     let spends = client.spends(from_nonce).await?;
     let nonces = spends.iter().map(|spend| spend.nonce).collect();
     Ok((nonces, endpoint.count("list_transactions")))
@@ -234,7 +231,7 @@ async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> 
         }
     })
     .await;
-    let client = WalletClient::new(&endpoint.url, "u", "p", Network::Devnet, TIMEOUT)?;
+    let client = client(&endpoint);
     assert_eq!(client.spends(0).await?.len(), 30);
     Ok(())
 }
@@ -245,7 +242,7 @@ async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyho
     let answer =
         move |request: &Value| Reply::result(list(&entries, &request["params"], Habit::Official));
     let endpoint = FakeEndpoint::start(answer).await;
-    let client = WalletClient::new(&endpoint.url, "u", "p", Network::Devnet, TIMEOUT)?;
+    let client = client(&endpoint);
     let uses: Vec<Option<String>> = client
         .spends(3)
         .await?
@@ -271,10 +268,8 @@ async fn recorded_fee_estimate_is_read() -> anyhow::Result<()> {
 #[tokio::test]
 async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
     let (mut built, mut largest) = (0, 0);
-    for recorded in recorded() {
-        let is_build = recorded.method() == "build_transaction"
-            && recorded.response["result"]["tx_as_hex"].is_string();
-        if !is_build {
+    for recorded in recorded_calls("build_transaction") {
+        if !recorded.response["result"]["tx_as_hex"].is_string() {
             continue;
         }
         let asked = transfers(&recorded);
@@ -293,12 +288,7 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         );
         let expected: Vec<(String, u64)> = asked
             .iter()
-            .map(|transfer| {
-                (
-                    transfer.destination.as_str().to_owned(),
-                    transfer.amount_atomic,
-                )
-            })
+            .map(|transfer| (transfer.destination.to_string(), transfer.amount_atomic))
             .collect();
         assert_eq!(transaction.transfers, expected);
         let sent = &endpoint.requests()[3]["params"];
@@ -322,22 +312,13 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
-    let recorded = exchange(
-        "wallet",
-        "build_transaction",
-        "payout 1: build, no broadcast",
-    );
+    let recorded = exchange("wallet", "build_transaction", FIRST_PAYOUT);
     let (endpoint, client) = replay(before(recorded.clone())).await;
     client
         .build(&transfers(&recorded), 0, fee(&recorded))
         .await?;
-    let methods: Vec<String> = endpoint
-        .requests()
-        .iter()
-        .map(|request| request["method"].as_str().unwrap_or_default().to_owned())
-        .collect();
     assert_eq!(
-        methods,
+        endpoint.methods(),
         [
             "get_network",
             "get_address",
@@ -350,82 +331,42 @@ async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_build_that_differs_from_the_order_is_refused() {
-    let good = exchange(
-        "wallet",
-        "build_transaction",
-        "payout 1: build, no broadcast",
-    );
+    let good = exchange("wallet", "build_transaction", FIRST_PAYOUT);
     let asked = transfers(&good);
-    let broken = |change: &dyn Fn(&mut Value)| {
-        let mut exchange = good.clone();
-        change(&mut exchange.response["result"]);
-        exchange
-    };
     let other = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-    let cases = [
-        (
-            broken(&|built| built["hash"] = json!("1".repeat(64))),
-            "BuiltWrongHash",
-        ),
-        (
-            broken(&|built| built["tx_as_hex"] = json!("00")),
-            "BuiltWrongHash",
-        ),
-        (
-            broken(&|built| built["tx_as_hex"] = json!("zz")),
-            "UnexpectedAnswer",
-        ),
-        (
-            broken(&|built| built["tx_as_hex"] = Value::Null),
-            "UnexpectedAnswer",
-        ),
-        (
-            broken(&|built| built["nonce"] = json!(1)),
-            "BuiltWrongNonce",
-        ),
-        (
-            broken(&|built| built["source"] = json!(other)),
-            "BuiltWrongSource",
-        ),
-        (
-            broken(&|built| built["data"]["transfers"] = json!([])),
-            "BuiltWrongTransfers",
-        ),
-        (
-            broken(&|built| built["data"]["transfers"][1]["destination"] = json!(other)),
-            "BuiltWrongTransfers",
-        ),
-        (
-            broken(&|built| built["data"]["transfers"][0]["asset"] = json!("1".repeat(64))),
-            "BuiltWrongTransfers",
-        ),
-        (
-            broken(&|built| built["data"] = json!({"burn": {}})),
-            "UnexpectedAnswer",
-        ),
-        (broken(&|built| built["fee"] = json!(1)), "UnexpectedAnswer"),
+    let (hash, payees, unexpected) = ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedAnswer");
+    for (field, value, expected) in [
+        ("/hash", json!("1".repeat(64)), hash),
+        ("/tx_as_hex", json!("00"), hash),
+        ("/tx_as_hex", json!("zz"), unexpected),
+        ("/tx_as_hex", Value::Null, unexpected),
+        ("/nonce", json!(1), "BuiltWrongNonce"),
+        ("/source", json!(other), "BuiltWrongSource"),
+        ("/data/transfers", json!([]), payees),
+        ("/data/transfers/1/destination", json!(other), payees),
+        ("/data/transfers/0/asset", json!("1".repeat(64)), payees),
+        ("/data", json!({"burn": {}}), unexpected),
+        ("/fee", json!(1), unexpected),
         // A full block would take more than the books know of.
-        (
-            broken(&|built| built["fee_limit"] = json!(u64::MAX)),
-            "UnexpectedAnswer",
-        ),
-    ];
-    for (exchange, expected) in cases {
+        ("/fee_limit", json!(u64::MAX), unexpected),
+    ] {
+        let mut exchange = good.clone();
+        *exchange.response["result"].pointer_mut(field).expect(field) = value;
         let (_endpoint, client) = replay(before(exchange)).await;
         let error = client
             .build(&asked, 0, fee(&good))
             .await
             .expect_err(expected);
         assert!(format!("{error:?}").starts_with(expected), "{error:?}");
-        assert!(error.to_string().contains("wallet 127.0.0.1:"), "{error}");
+        assert_says(&error, "wallet 127.0.0.1:");
     }
 }
 
 #[tokio::test]
 async fn recorded_refusals_to_build_say_why() {
     let mut seen = 0;
-    for recorded in recorded() {
-        if recorded.method() != "build_transaction" || !recorded.response["error"].is_object() {
+    for recorded in recorded_calls("build_transaction") {
+        if !recorded.response["error"].is_object() {
             continue;
         }
         let (_endpoint, client) = replay(before(recorded.clone())).await;
@@ -434,7 +375,7 @@ async fn recorded_refusals_to_build_say_why() {
         let kind = recorded.response["error"]["kind"]
             .as_str()
             .unwrap_or_default();
-        assert!(error.to_string().contains(kind), "{error}");
+        assert_says(&error, kind);
         seen += 1;
     }
     assert!(seen >= 5);
@@ -446,7 +387,7 @@ async fn missing_credentials_and_another_network_are_named() -> anyhow::Result<(
     let endpoint = FakeEndpoint::start(move |_| Reply::Raw(denied.status, Vec::new())).await;
     let client = WalletClient::new(&endpoint.url, "u", "wrong", Network::Devnet, TIMEOUT)?;
     let error = client.address().await.expect_err("401");
-    assert!(error.to_string().contains("401"), "{error}");
+    assert_says(&error, "401");
     assert!(!error.is_ambiguous());
 
     let (endpoint, _) = replay(before(any("get_balance"))).await;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{TIMEOUT, answering, hash, in_other_words, replay};
-use crate::testing::{Exchange, Reply, exchange, recorded, refused_url};
+use crate::testing::{Exchange, Reply, assert_says, exchange, recorded, refused_url};
 use crate::{ChainError, ChainReader, DaemonClient, Hash, Network, PayoutDaemon};
 
 #[tokio::test]
@@ -105,7 +105,7 @@ async fn blocks_that_contradict_themselves_are_refused() {
     ] {
         let (_endpoint, client) = answering(Reply::result(answer)).await;
         let error = client.block(asked).await.expect_err(problem);
-        assert!(error.to_string().contains(problem), "{error}");
+        assert_says(&error, problem);
     }
 }
 
@@ -145,7 +145,7 @@ async fn a_range_with_other_blocks_than_those_asked_for_is_refused() {
     ] {
         let (_endpoint, client) = answering(Reply::result(answer)).await;
         let error = client.ordered_blocks(0, 3).await.expect_err(problem);
-        assert!(error.to_string().contains(problem), "{error}");
+        assert_says(&error, problem);
     }
     let refused = exchange("daemon", "get_blocks_range_by_height", "range too large");
     let (_endpoint, client) = answering(refused.reply()).await;

@@ -5,28 +5,12 @@ use serde_json::{Value, json};
 
 use super::{answering, client, hash, replay};
 use crate::daemon::{Execution, SubmitTransactionAnswer};
-use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, recorded};
+use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, exchanges_in, recorded_calls};
 use crate::{ChainError, DaemonClient, Hash, PayoutDaemon};
 
-/// The exchanges with the daemon of the releases after 1.23.
-pub(super) fn recorded_after_1_23() -> Vec<Exchange> {
-    let lines = include_str!("../../../testdata/daemon-after-1.23.jsonl").lines();
-    let exchange = |line: &str| {
-        let line: Value = serde_json::from_str(line).expect("a recorded line is JSON");
-        Exchange {
-            endpoint: "daemon".to_owned(),
-            status: 200,
-            request: line["request"].clone(),
-            response: line["response"].clone(),
-            note: line["note"].as_str().unwrap_or_default().to_owned(),
-        }
-    };
-    lines.map(exchange).collect()
-}
-
+/// An exchange with the daemon of the releases after 1.23.
 fn after_1_23(method: &str, note: &str) -> Exchange {
-    recorded_after_1_23()
-        .into_iter()
+    exchanges_in(include_str!("../../../testdata/daemon-after-1.23.jsonl"))
         .find(|exchange| exchange.method() == method && exchange.note == note)
         .unwrap_or_else(|| panic!("{method} ({note})"))
 }
@@ -98,39 +82,18 @@ impl Answers {
 }
 
 const NOTHING: &str = "no pending transaction";
+const UNKNOWN: &str = "unknown transaction";
+const EXECUTED: &str = "executed, not stable";
+const REWOUND: &str = "after the rewind";
 
 /// Recorded states: executor, transaction and mempool as they were; whether it was executed, and
 /// whether it was pending.
 const STATES: [(&str, &str, &str, bool, bool); 5] = [
-    (
-        "unknown transaction",
-        "unknown transaction",
-        NOTHING,
-        false,
-        false,
-    ),
-    (
-        "unknown transaction",
-        "built but never sent",
-        NOTHING,
-        false,
-        false,
-    ),
+    (UNKNOWN, UNKNOWN, NOTHING, false, false),
+    (UNKNOWN, "built but never sent", NOTHING, false, false),
     ("pending", "pending", "one pending", false, true),
-    (
-        "executed, not stable",
-        "executed, not stable",
-        NOTHING,
-        true,
-        false,
-    ),
-    (
-        "after the rewind",
-        "after the rewind",
-        NOTHING,
-        false,
-        false,
-    ),
+    (EXECUTED, EXECUTED, NOTHING, true, false),
+    (REWOUND, REWOUND, NOTHING, false, false),
 ];
 
 #[tokio::test]
@@ -235,8 +198,7 @@ async fn a_daemon_that_fails_says_nothing_about_a_transaction() {
 
 #[tokio::test]
 async fn a_transaction_of_an_orphaned_block_that_waits_again_is_pending() -> anyhow::Result<()> {
-    let note = "after the rewind";
-    let (tx, mut answers) = Answers::recorded(note, note, "one pending");
+    let (tx, mut answers) = Answers::recorded(REWOUND, REWOUND, "one pending");
     answers.pending["result"]["txs"] = json!([Hash([1; 32]), tx]);
     let (endpoint, client) = answers.serve().await;
     assert!(client.is_pending(tx).await?);
@@ -247,10 +209,7 @@ async fn a_transaction_of_an_orphaned_block_that_waits_again_is_pending() -> any
 #[tokio::test]
 async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Result<()> {
     let mut seen = std::collections::BTreeMap::new();
-    for recorded in recorded() {
-        if recorded.method() != "submit_transaction" {
-            continue;
-        }
+    for recorded in recorded_calls("submit_transaction") {
         let (endpoint, client) = replay(&[&recorded]).await;
         let bytes = hex::decode(recorded.param("data"))?;
         let answer = client.submit_transaction(&bytes).await?;
