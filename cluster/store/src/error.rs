@@ -1,7 +1,7 @@
 //! What can go wrong with the data directory.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// An operation of the store failed.
 #[derive(Debug, thiserror::Error)]
@@ -245,6 +245,16 @@ impl StoreError {
             what,
             source: source.into(),
         }
+    }
+
+    pub(crate) fn damaged(what: &'static str, problem: impl ToString) -> Self {
+        let problem = problem.to_string();
+        Self::Damaged { what, problem }
+    }
+
+    pub(crate) fn snapshot(path: &Path, problem: impl ToString) -> Self {
+        let (path, problem) = (path.into(), problem.to_string());
+        Self::Snapshot { path, problem }
     }
 
     /// The error and its causes in one line, for those who can only take a text.

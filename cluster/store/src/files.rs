@@ -98,11 +98,7 @@ pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
 
 /// The names in a directory, sorted; names that are not text are left out.
 pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
-    let failed = |source| StoreError::File {
-        action: "list",
-        path: directory.into(),
-        source,
-    };
+    let failed = |source| StoreError::file("list", directory)(source);
     let mut names = Vec::new();
     for entry in fs::read_dir(directory).map_err(failed)? {
         names.extend(entry.map_err(failed)?.file_name().into_string());
@@ -173,11 +169,7 @@ impl DirectoryLock {
             Err(fs::TryLockError::WouldBlock) => Err(StoreError::InUse {
                 path: directory.to_owned(),
             }),
-            Err(fs::TryLockError::Error(source)) => Err(StoreError::File {
-                action: "lock",
-                path,
-                source,
-            }),
+            Err(fs::TryLockError::Error(source)) => Err(StoreError::file("lock", path)(source)),
         }
     }
 }

@@ -4,6 +4,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use hex::FromHex;
+
 use crate::error::StoreError;
 use crate::files;
 
@@ -57,7 +59,7 @@ pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError>
 /// Checks that the directory belongs to `identity`, or makes it so when it is new.
 pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     let Some(found) = stored_identity(directory)? else {
-        return files::write_atomically(&directory.join(FILE_NAME), render(identity).as_bytes());
+        return replace(directory, identity);
     };
     check_cluster(directory, found.cluster_id, identity.cluster_id)?;
     if found.node_id != identity.node_id {
@@ -73,6 +75,20 @@ pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreErr
 /// Makes the directory another identity's, whoever it belonged to.
 pub(crate) fn replace(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     files::write_atomically(&directory.join(FILE_NAME), render(identity).as_bytes())
+}
+
+/// Refuses what is of another on-disk version.
+pub(crate) fn check_version(path: &Path, found: u32) -> Result<(), StoreError> {
+    let path = path.to_owned();
+    match found {
+        FORMAT_VERSION => Ok(()),
+        ..FORMAT_VERSION => Err(StoreError::OlderVersion { path, found }),
+        _ => Err(StoreError::NewerVersion {
+            path,
+            found,
+            supported: FORMAT_VERSION,
+        }),
+    }
 }
 
 /// Refuses what belongs to another cluster.
@@ -124,27 +140,13 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     let version: u32 = version
         .parse()
         .map_err(|_| damaged("the version is not a number"))?;
-    // Asked before all else: a newer version may have other lines.
-    if version > FORMAT_VERSION {
-        return Err(StoreError::NewerVersion {
-            path: directory.into(),
-            found: version,
-            supported: FORMAT_VERSION,
-        });
-    }
     if version == 0 {
         return Err(damaged("there is no version 0"));
     }
-    if version < FORMAT_VERSION {
-        return Err(StoreError::OlderVersion {
-            path: directory.into(),
-            found: version,
-        });
-    }
-    let cluster_id = hex::decode(value_of("cluster")?)
-        .ok()
-        .and_then(|id| id.try_into().ok());
-    let cluster_id = cluster_id.ok_or_else(|| damaged("the cluster id is not 16 bytes"))?;
+    // Asked before all else: a newer version may have other lines.
+    check_version(directory, version)?;
+    let cluster_id = FromHex::from_hex(value_of("cluster")?);
+    let cluster_id = cluster_id.map_err(|_| damaged("the cluster id is not 16 bytes"))?;
     let node_id = value_of("node")?
         .parse()
         .map_err(|_| damaged("the node id is not a number"))?;
@@ -216,14 +218,10 @@ mod tests {
         assert_eq!(stored_identity(path).unwrap(), None);
         claim(path, IDENTITY).unwrap();
         claim(path, IDENTITY).unwrap();
-        let other_node = claim(
-            path,
-            Identity {
-                node_id: 4,
-                ..IDENTITY
-            },
-        )
-        .unwrap_err();
+        let (mut node, mut cluster) = (IDENTITY, IDENTITY);
+        node.node_id = 4;
+        cluster.cluster_id = [8; 16];
+        let other_node = claim(path, node).unwrap_err();
         assert!(matches!(
             other_node,
             StoreError::WrongNode {
@@ -232,14 +230,7 @@ mod tests {
                 ..
             }
         ));
-        let other = claim(
-            path,
-            Identity {
-                cluster_id: [8; 16],
-                ..IDENTITY
-            },
-        )
-        .unwrap_err();
+        let other = claim(path, cluster).unwrap_err();
         assert!(matches!(other, StoreError::WrongCluster { .. }));
         assert!(other.to_string().contains(&hex::encode([7; 16])));
     }

@@ -111,7 +111,7 @@ pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreEr
     let entry = decode_entry(bytes)?;
     if entry.log_id.index() != index {
         let problem = format!("{} under the key of {index}", entry.log_id.index());
-        return Err(damaged("log entry", &problem));
+        return Err(StoreError::damaged("log entry", problem));
     }
     Ok(entry)
 }
@@ -126,16 +126,16 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     let log_id = record
         .log_id
         .map(log_id_of)
-        .ok_or_else(|| damaged(WHAT, "no log id"))?;
+        .ok_or_else(|| StoreError::damaged(WHAT, "no log id"))?;
     let payload = match record.payload {
         Some(PayloadRecord::Blank(_)) => EntryPayload::Blank,
         Some(PayloadRecord::Command(bytes)) => {
             let command = Command::decode(bytes.as_slice());
-            let command = command.map_err(|error| damaged(WHAT, &error.to_string()))?;
+            let command = command.map_err(|error| StoreError::damaged(WHAT, error))?;
             EntryPayload::Normal(Proposal::new(command))
         }
         Some(PayloadRecord::Membership(record)) => EntryPayload::Membership(membership_of(record)?),
-        None => return Err(damaged(WHAT, "no payload this program knows")),
+        None => return Err(StoreError::damaged(WHAT, "no payload this program knows")),
     };
     Ok(Entry { log_id, payload })
 }
@@ -205,19 +205,12 @@ fn seal(record: &impl Message) -> Vec<u8> {
 
 fn open<R: Message + Default>(what: &'static str, bytes: &[u8]) -> Result<R, StoreError> {
     let Some((checksum, body)) = bytes.split_first_chunk::<4>() else {
-        return Err(damaged(what, "shorter than its checksum"));
+        return Err(StoreError::damaged(what, "shorter than its checksum"));
     };
     if crc32c::crc32c(body).to_le_bytes() != *checksum {
-        return Err(damaged(what, "the checksum does not fit"));
+        return Err(StoreError::damaged(what, "the checksum does not fit"));
     }
-    R::decode(body).map_err(|error| damaged(what, &error.to_string()))
-}
-
-fn damaged(what: &'static str, problem: &str) -> StoreError {
-    StoreError::Damaged {
-        what,
-        problem: problem.to_owned(),
-    }
+    R::decode(body).map_err(|error| StoreError::damaged(what, error))
 }
 
 fn log_id_record(log_id: &LogId) -> LogIdRecord {
@@ -255,26 +248,18 @@ fn membership_of(record: MembershipRecord) -> Result<Membership, StoreError> {
     if record.configs.is_empty() && record.nodes.is_empty() {
         return Ok(Membership::default());
     }
-    let configs: Vec<BTreeSet<u64>> = record
-        .configs
-        .into_iter()
-        .map(|voters| voters.node_ids.into_iter().collect())
-        .collect();
-    let nodes: BTreeMap<u64, PoolNode> = record
-        .nodes
-        .into_iter()
-        .map(|node| {
-            (
-                node.node_id,
-                PoolNode {
-                    peer_address: node.peer_address,
-                    ids_up_to: node.ids_up_to,
-                    certificates_from_ms: node.certificates_from_ms,
-                },
-            )
-        })
-        .collect();
-    Membership::new(configs, nodes).map_err(|error| damaged("membership", &error.to_string()))
+    let voters = |voters: VotersRecord| BTreeSet::from_iter(voters.node_ids);
+    let configs = record.configs.into_iter().map(voters).collect();
+    let mut nodes = BTreeMap::new();
+    for node in record.nodes {
+        let known = PoolNode {
+            peer_address: node.peer_address,
+            ids_up_to: node.ids_up_to,
+            certificates_from_ms: node.certificates_from_ms,
+        };
+        nodes.insert(node.node_id, known);
+    }
+    Membership::new(configs, nodes).map_err(|error| StoreError::damaged("membership", error))
 }
 
 #[cfg(test)]
@@ -289,38 +274,41 @@ mod tests {
         })
     }
 
+    type Payload = EntryPayload<Proposal, u64, PoolNode>;
+
+    fn entry(payload: Payload) -> Entry {
+        let log_id = position(3, 7);
+        Entry { log_id, payload }
+    }
+
+    fn command() -> Payload {
+        EntryPayload::Normal(Proposal::new(Command {
+            format: 1,
+            author: "node 1".into(),
+            ..Command::default()
+        }))
+    }
+
     /// Members whose certificates from before a time are revoked, or with 0 nobody's.
     fn membership(certificates_from_ms: u64) -> Membership {
-        let nodes = [1, 2, 3, 9].map(|id| {
-            (
-                id,
-                PoolNode {
-                    peer_address: format!("node{id}:7"),
-                    ids_up_to: 0,
-                    certificates_from_ms,
-                },
-            )
-        });
+        let node = |id| PoolNode {
+            peer_address: format!("node{id}:7"),
+            ids_up_to: 0,
+            certificates_from_ms,
+        };
+        let nodes = [1, 2, 3, 9].map(|id| (id, node(id)));
         let joint = vec![BTreeSet::from([1, 2]), BTreeSet::from([1, 2, 3])];
         Membership::new(joint, BTreeMap::from(nodes)).unwrap()
     }
 
     #[test]
     fn entries_of_each_kind_are_read_back() {
-        let command = Command {
-            format: 1,
-            author: "node 1".into(),
-            ..Command::default()
-        };
         for payload in [
             EntryPayload::Blank,
-            EntryPayload::Normal(Proposal::new(command)),
+            command(),
             EntryPayload::Membership(membership(5_000)),
         ] {
-            let entry = Entry {
-                log_id: position(3, 7),
-                payload,
-            };
+            let entry = entry(payload);
             assert_eq!(decode_entry_at(7, &encode_entry(&entry)).unwrap(), entry);
         }
     }
@@ -328,10 +316,7 @@ mod tests {
     #[test]
     fn every_flipped_bit_of_an_entry_is_noticed() {
         let payload = EntryPayload::Membership(membership(5_000));
-        let bytes = encode_entry(&Entry {
-            log_id: position(3, 7),
-            payload,
-        });
+        let bytes = encode_entry(&entry(payload));
         for bit in 0..bytes.len() * 8 {
             let mut changed = bytes.clone();
             changed[bit / 8] ^= 1 << (bit % 8);
@@ -341,10 +326,7 @@ mod tests {
 
     #[test]
     fn entry_under_another_key_is_refused() {
-        let bytes = encode_entry(&Entry {
-            log_id: position(3, 7),
-            payload: EntryPayload::Blank,
-        });
+        let bytes = encode_entry(&entry(EntryPayload::Blank));
         assert!(decode_entry_at(8, &bytes).is_err());
     }
 
@@ -368,22 +350,12 @@ mod tests {
     /// and the old one must still be read.
     #[test]
     fn records_on_disk_stay_what_they_are() {
-        let command = Command {
-            format: 1,
-            author: "node 1".into(),
-            ..Command::default()
-        };
-        let entry = |payload| {
-            encode_entry(&Entry {
-                log_id: position(3, 7),
-                payload,
-            })
-        };
+        let encoded = |payload| encode_entry(&entry(payload));
         let stored = StoredMembership::new(Some(position(1, 2)), membership(0));
         for (record, expected) in [
-            (entry(EntryPayload::Blank), "ac6844a10a060803100118071001"),
+            (encoded(EntryPayload::Blank), "ac6844a10a060803100118071001"),
             (
-                entry(EntryPayload::Normal(Proposal::new(command))),
+                encoded(command()),
                 "5afff2f10a060803100118071a0a08011a066e6f64652031",
             ),
             (

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{Mutex, mpsc};
+use tokio::sync::mpsc;
 
 use crate::database::{Claim, Database};
 use crate::error::StoreError;
@@ -25,7 +25,7 @@ pub struct Store {
     core: Arc<StateCore>,
     fail_stop: Arc<FailStop>,
     /// Ends when no database is open any more.
-    released: Mutex<mpsc::Receiver<()>>,
+    released: mpsc::Receiver<()>,
 }
 
 impl Store {
@@ -61,7 +61,7 @@ impl Store {
             log,
             core: Arc::new(core),
             fail_stop,
-            released: Mutex::new(released),
+            released,
         })
     }
 
@@ -92,12 +92,7 @@ impl Store {
     /// # Errors
     /// [`StoreError::NotReleased`] when somebody still holds a database after a while.
     pub async fn close(self) -> Result<(), StoreError> {
-        let Self {
-            log,
-            core,
-            released,
-            ..
-        } = self;
+        let (log, core, mut released) = (self.log, self.core, self.released);
         let ended = tokio::task::spawn_blocking(move || {
             log.close();
             core.close();
@@ -105,7 +100,6 @@ impl Store {
         if ended.await.is_err() {
             tracing::error!("closing the store panicked");
         }
-        let mut released = released.lock().await;
         let waited_ms = RELEASE_TIMEOUT.as_millis() as u64;
         match tokio::time::timeout(RELEASE_TIMEOUT, released.recv()).await {
             Ok(_) => Ok(()),

@@ -16,12 +16,6 @@ pub struct FoundBackup {
 }
 
 impl FoundBackup {
-    pub(super) fn read(path: &Path) -> Result<Self, StoreError> {
-        let (path, info) = (path.to_owned(), BackupInfo::read(path)?);
-        let info = Ok(info);
-        Ok(Self { path, info })
-    }
-
     /// Its name: that of its directory.
     pub fn name(&self) -> String {
         let name = self.path.file_name().unwrap_or_default();
@@ -51,12 +45,9 @@ pub fn list_backups(directory: &Path) -> Result<Vec<FoundBackup>, StoreError> {
 /// Takes the backups of a node away from everybody but their owner: an older program left them open.
 /// The directory that they are in may be there for others as well, and keeps its mode.
 pub(super) fn keep_private(directory: &Path, node: u64) -> Result<(), StoreError> {
-    let suffix = suffix(node);
-    let names = files::names(directory)?;
-    let own = names
-        .iter()
-        .filter(|name| name.starts_with(PREFIX) && name.ends_with(&suffix));
-    own.for_each(|name| files::keep_private(&directory.join(name)));
+    for name in names_of(directory, node)? {
+        files::keep_private(&directory.join(name));
+    }
     Ok(())
 }
 
@@ -74,10 +65,7 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
 /// Removes all backups of a node but the newest ones. Each is renamed first, so that one that is
 /// half gone is no backup any more.
 pub(super) fn prune(directory: &Path, node: u64, kept_max: usize) -> Result<(), StoreError> {
-    let suffix = suffix(node);
-    let names = files::names(directory)?;
-    let is_own = |name: &&String| name.starts_with(PREFIX) && name.ends_with(&suffix);
-    let own: Vec<&String> = names.iter().filter(is_own).collect();
+    let own = names_of(directory, node)?;
     for name in own.iter().take(own.len().saturating_sub(kept_max)) {
         let path = directory.join(name);
         let removing = directory.join(format!("{REMOVING}{name}"));
@@ -86,6 +74,13 @@ pub(super) fn prune(directory: &Path, node: u64, kept_max: usize) -> Result<(), 
         files::remove_directory(&removing)?;
     }
     Ok(())
+}
+
+/// The backups of one node, oldest first.
+fn names_of(directory: &Path, node: u64) -> Result<Vec<String>, StoreError> {
+    let mut names = files::names(directory)?;
+    names.retain(|name| name.starts_with(PREFIX) && name.ends_with(&suffix(node)));
+    Ok(names)
 }
 
 fn suffix(node: u64) -> String {

@@ -86,7 +86,8 @@ impl StateStore {
         catalog::keep_private(&request.directory, node)?;
         let path = make(core, request)?;
         catalog::prune(&request.directory, node, request.kept_max.max(1))?;
-        FoundBackup::read(&path)
+        let info = Ok(BackupInfo::read(&path)?);
+        Ok(FoundBackup { path, info })
     }
 }
 

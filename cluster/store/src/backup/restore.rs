@@ -76,7 +76,7 @@ pub fn restore_backup(
     }
     files::sync(&current)?;
     generation::switch(&state, &current)?;
-    refound(options, founding, old)
+    found_anew(options, founding, old)
 }
 
 /// Makes a node that is stopped the only member of the cluster in `options`, with everything that
@@ -85,14 +85,6 @@ pub fn restore_backup(
 /// # Errors
 /// When the directory is in use, holds no data, or cannot be written.
 pub fn found_anew(
-    options: &StoreOptions,
-    founding: &Founding,
-    old_cluster_id: [u8; 16],
-) -> Result<(), StoreError> {
-    refound(options, founding, old_cluster_id)
-}
-
-fn refound(
     options: &StoreOptions,
     founding: &Founding,
     old_cluster_id: [u8; 16],
@@ -166,10 +158,7 @@ impl Beginning {
         };
         let voters = vec![BTreeSet::from([node_id])];
         let membership = Membership::new(voters, BTreeMap::from([(node_id, node)]));
-        let membership = membership.map_err(|error| StoreError::Damaged {
-            what: "membership",
-            problem: error.to_string(),
-        })?;
+        let membership = membership.map_err(|error| StoreError::damaged("membership", error))?;
         Ok(Self {
             membership,
             last,

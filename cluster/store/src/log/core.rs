@@ -54,18 +54,17 @@ impl LogCore {
         options: &StoreOptions,
         fail_stop: Arc<FailStop>,
     ) -> Result<Self, StoreError> {
-        let purged = database.meta(PURGED)?;
-        let purged = purged
-            .map(|bytes| record::decode_log_id("purged position", &bytes))
-            .transpose()?;
-        let purged = match purged {
+        let position = |key, what| {
+            let bytes = database.meta(key)?;
+            bytes
+                .map(|bytes| record::decode_log_id(what, &bytes))
+                .transpose()
+        };
+        let purged = match position(PURGED, "purged position")? {
             Some(purged) => Some(end_of_removed(&database, purged)?),
             None => None,
         };
-        let committed = database.meta(COMMITTED)?;
-        let committed = committed
-            .map(|bytes| record::decode_log_id("committed position", &bytes))
-            .transpose()?;
+        let committed = position(COMMITTED, "committed position")?;
         let vote = database
             .meta(VOTE)?
             .map(|bytes| record::decode_vote(&bytes))
@@ -128,10 +127,7 @@ impl LogCore {
             }
             if !complete {
                 let problem = format!("a hole in {}..{}", older.start, older.end);
-                return Err(StoreError::Damaged {
-                    what: "log",
-                    problem,
-                });
+                return Err(StoreError::damaged("log", problem));
             }
             if entries.len() as u64 == older.end - older.start {
                 let room = limits.entries_max.saturating_sub(entries.len());
@@ -278,10 +274,8 @@ fn end_of_removed(database: &Database, purged: LogId) -> Result<LogId, StoreErro
         return Ok(purged);
     };
     if first.committed_leader_id() != purged.committed_leader_id() {
-        return Err(StoreError::Damaged {
-            what: "log",
-            problem: format!("entry {removed} is missing, and nobody can say whose it was"),
-        });
+        let problem = format!("entry {removed} is missing, and nobody can say whose it was");
+        return Err(StoreError::damaged("log", problem));
     }
     Ok(LogId::new(*purged.committed_leader_id(), removed))
 }

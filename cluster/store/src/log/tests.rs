@@ -95,9 +95,8 @@ fn open(directory: &Path) -> Store {
 }
 
 /// RocksDB counts the end of a range of files to the range.
-#[test]
-fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
-    TypeConfig::run(async {
+#[tokio::test(flavor = "multi_thread")]
+async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         for start in [0, 20, 40, 60] {
@@ -128,13 +127,11 @@ fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
         assert_eq!(left, [entry(79)]);
         drop(log);
         store.close().await.unwrap();
-    });
 }
 
 /// As a program of the first versions leaves it, when it purged at the wrong moment.
-#[test]
-fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
-    TypeConfig::run(async {
+#[tokio::test(flavor = "multi_thread")]
+async fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
         let directory = tempfile::tempdir().unwrap();
         let store = open(directory.path());
         let mut log = store.log();
@@ -157,5 +154,4 @@ fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
         assert_eq!(left, (5..10).map(entry).collect::<Vec<_>>());
         drop(log);
         store.close().await.unwrap();
-    });
 }

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::path::Path;
 
+use hex::FromHex;
 use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;
@@ -76,30 +77,11 @@ impl Manifest {
     /// The manifest of the snapshot in `directory`, out of its bytes.
     pub(super) fn parse(directory: &Path, bytes: &[u8]) -> Result<Self, StoreError> {
         let manifest: Self = serde_json::from_slice(bytes)
-            .map_err(|error| damaged(directory, format!("manifest: {error}")))?;
-        if manifest.format > FORMAT_VERSION {
-            let (found, supported) = (manifest.format, FORMAT_VERSION);
-            return Err(StoreError::NewerVersion {
-                path: directory.into(),
-                found,
-                supported,
-            });
-        }
-        if manifest.format < FORMAT_VERSION {
-            return Err(StoreError::OlderVersion {
-                path: directory.into(),
-                found: manifest.format,
-            });
-        }
-        if let Some(file) = manifest
-            .files
-            .iter()
-            .find(|file| !is_database_file(&file.name))
-        {
-            return Err(damaged(
-                directory,
-                format!("`{}` is no database file", file.name),
-            ));
+            .map_err(|error| StoreError::snapshot(directory, format!("manifest: {error}")))?;
+        header::check_version(directory, manifest.format)?;
+        if let Some(name) = manifest.names().find(|name| !is_database_file(name)) {
+            let problem = format!("`{name}` is no database file");
+            return Err(StoreError::snapshot(directory, problem));
         }
         Ok(manifest)
     }
@@ -110,20 +92,18 @@ impl Manifest {
 
     pub(super) fn render(&self, directory: &Path) -> Result<Vec<u8>, StoreError> {
         serde_json::to_vec_pretty(self)
-            .map_err(|error| damaged(directory, format!("manifest: {error}")))
+            .map_err(|error| StoreError::snapshot(directory, format!("manifest: {error}")))
     }
 
     pub(super) fn check_cluster(&self, path: &Path, expected: [u8; 16]) -> Result<(), StoreError> {
-        let found = hex::decode(&self.cluster)
-            .ok()
-            .and_then(|id| id.try_into().ok());
-        let found = found.ok_or_else(|| damaged(path, "cluster id is not 16 bytes".to_owned()))?;
+        let found = FromHex::from_hex(&self.cluster);
+        let found = found.map_err(|_| StoreError::snapshot(path, "cluster id is not 16 bytes"))?;
         header::check_cluster(path, found, expected)
     }
 
     pub(super) fn meta(&self, path: &Path) -> Result<SnapshotMeta, StoreError> {
         let bytes =
-            |text: &str| hex::decode(text).map_err(|error| damaged(path, error.to_string()));
+            |text: &str| hex::decode(text).map_err(|error| StoreError::snapshot(path, error));
         let last_log_id = match bytes(&self.last_log_id)? {
             empty if empty.is_empty() => None,
             sealed => Some(record::decode_log_id("snapshot position", &sealed)?),
@@ -139,10 +119,8 @@ impl Manifest {
         for file in &self.files {
             let (size, blake3) = digest(&directory.join(&file.name))?;
             if (size, &blake3) != (file.size, &file.blake3) {
-                return Err(damaged(
-                    directory,
-                    format!("`{}` is not what it was", file.name),
-                ));
+                let problem = format!("`{}` is not what it was", file.name);
+                return Err(StoreError::snapshot(directory, problem));
             }
         }
         Ok(())
@@ -186,11 +164,4 @@ fn digest(path: &Path) -> Result<(u64, String), StoreError> {
         .update_reader(file)
         .map_err(StoreError::file("read", path))?;
     Ok((hasher.count(), hasher.finalize().to_hex().to_string()))
-}
-
-pub(super) fn damaged(path: &Path, problem: String) -> StoreError {
-    StoreError::Snapshot {
-        path: path.into(),
-        problem,
-    }
 }

@@ -110,11 +110,8 @@ impl Snapshots {
         let _making = self.making.lock();
         files.verify(self.identity.cluster_id)?;
         if files.meta() != meta || meta_of(files.path())? != *meta {
-            let problem = "does not cover what was announced".to_owned();
-            return Err(StoreError::Snapshot {
-                path: files.path().into(),
-                problem,
-            });
+            let problem = "does not cover what was announced";
+            return Err(StoreError::snapshot(files.path(), problem));
         }
         if files.path().parent() == Some(&self.directory)
             && let Some(own) = self.find(files.path())
@@ -250,10 +247,7 @@ fn meta_of(path: &Path) -> Result<SnapshotMeta, StoreError> {
     let checkpoint = open_checkpoint(path)?;
     let meta = checkpoint
         .cf_handle(family::META)
-        .ok_or_else(|| StoreError::Damaged {
-            what: "checkpoint",
-            problem: "no meta family".to_owned(),
-        })?;
+        .ok_or_else(|| StoreError::damaged("checkpoint", "no meta family"))?;
     let get = |key| checkpoint.get_cf(meta, key).map_err(StoreError::read(key));
     Ok(crate::state::Position::read(get)?.meta())
 }

@@ -8,7 +8,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::files::SnapshotFiles;
-use super::manifest::{Manifest, damaged};
+use super::manifest::Manifest;
 use super::meta_of;
 use crate::error::StoreError;
 use crate::files;
@@ -62,14 +62,16 @@ impl SnapshotReceiver {
                 "file {position} at byte {offset} came where file {} at byte {} follows",
                 self.position, self.offset
             );
-            return Err(damaged(path, problem));
+            return Err(StoreError::snapshot(path, problem));
         }
         let Some((name, size)) = self.announced.get(position) else {
-            return Err(damaged(path, format!("there is no file {position}")));
+            let problem = format!("there is no file {position}");
+            return Err(StoreError::snapshot(path, problem));
         };
         let end = offset.saturating_add(data.len() as u64);
         if end > *size {
-            return Err(damaged(path, format!("`{name}` is larger than announced")));
+            let problem = format!("`{name}` is larger than announced");
+            return Err(StoreError::snapshot(path, problem));
         }
         let path = path.join(name);
         let file = match &mut self.file {
@@ -98,14 +100,14 @@ impl SnapshotReceiver {
                 self.position,
                 self.announced.len()
             );
-            return Err(damaged(path, problem));
+            return Err(StoreError::snapshot(path, problem));
         }
         self.manifest.check_cluster(path, self.cluster_id)?;
         self.manifest.write(path)?;
         self.manifest.verify(path)?;
         let meta = self.manifest.meta(path)?;
         if meta_of(path)? != meta {
-            return Err(damaged(path, "does not cover what it says".to_owned()));
+            return Err(StoreError::snapshot(path, "does not cover what it says"));
         }
         Ok(SnapshotFiles::staged(self.directory, self.manifest, meta))
     }

@@ -124,11 +124,8 @@ impl StateCore {
         let new = open_database(&new_directory, &self.options, claim)?;
         let position = Position::read(|key| new.meta(key))?;
         if position.meta() != *meta {
-            let problem = "holds another state than it says".to_owned();
-            return Err(StoreError::Snapshot {
-                path: kept.path().into(),
-                problem,
-            });
+            let problem = "holds another state than it says";
+            return Err(StoreError::snapshot(kept.path(), problem));
         }
         generation::switch(&self.directory, &new_directory)?;
         let applied = position.applied.map(|applied| applied.index());
@@ -173,10 +170,9 @@ fn open_database(
     let expected = options.identity.cluster_id;
     match database.meta(CLUSTER)? {
         Some(found) => {
-            let found = found.try_into().map_err(|_| StoreError::Damaged {
-                what: "cluster id",
-                problem: "not 16 bytes".to_owned(),
-            })?;
+            let found = found
+                .try_into()
+                .map_err(|_| StoreError::damaged("cluster id", "not 16 bytes"))?;
             header::check_cluster(path, found, expected)?;
         }
         None => {

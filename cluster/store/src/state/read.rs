@@ -76,6 +76,10 @@ fn read_error(error: impl std::error::Error + Send + Sync + 'static) -> StateErr
     StateError::Read(Box::new(error))
 }
 
+fn unread_ledger(source: rocksdb::Error) -> StateError {
+    read_error(StoreError::read("ledger")(source))
+}
+
 /// The ledger's keys in a RocksDB snapshot.
 pub(crate) struct StateView<'a> {
     snapshot: &'a Snapshot<'a>,
@@ -95,12 +99,7 @@ impl<'a> StateView<'a> {
 impl StateRead for StateView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
         let value = self.snapshot.get_cf(self.ledger, key);
-        value.map_err(|source| {
-            read_error(StoreError::Read {
-                what: "ledger",
-                source,
-            })
-        })
+        value.map_err(unread_ledger)
     }
 
     fn scan(
@@ -121,12 +120,7 @@ impl StateRead for StateView<'_> {
             Direction::Descending => IteratorMode::End,
         };
         for pair in self.snapshot.iterator_cf_opt(self.ledger, options, mode) {
-            let (key, value) = pair.map_err(|source| {
-                read_error(StoreError::Read {
-                    what: "ledger",
-                    source,
-                })
-            })?;
+            let (key, value) = pair.map_err(unread_ledger)?;
             if visit(&key, &value).is_break() {
                 break;
             }
