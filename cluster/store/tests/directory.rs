@@ -9,14 +9,11 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use common::{IDENTITY, append, blank, command, open, options, settings};
-use futures_util::stream;
-use openraft::storage::{RaftLogReader, RaftStateMachine};
-use openraft::type_config::TypeConfigExt;
+use common::*;
+use openraft::storage::RaftLogReader;
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::{
-    BackupRequest, Identity, StillBooks, Store, StoreError, TypeConfig, stored_identity,
-};
+use raftpool_store::StoreError::*;
+use raftpool_store::{BackupRequest, Identity, StillBooks, Store, StoreError, stored_identity};
 
 fn refused(directory: &Path, identity: Identity) -> StoreError {
     let mut options = options(directory);
@@ -32,179 +29,138 @@ async fn fill(directory: &Path, entries: u64) {
     let mut log = store.log();
     for index in 0..entries {
         let entry = command(1, index, &"payload".repeat(20));
-        append(&mut log, vec![entry]).await.unwrap().await.unwrap();
+        append_durably(&mut log, vec![entry]).await;
     }
     drop(log);
     store.close().await.unwrap();
 }
 
 fn write_ahead_file(directory: &Path) -> PathBuf {
-    let files = fs::read_dir(directory.join("raft"))
-        .unwrap()
-        .map(|file| file.unwrap().path());
-    let logs = files.filter(|path| path.extension().is_some_and(|extension| extension == "log"));
-    logs.max().expect("a write-ahead file")
+    let mut files = files_of(&directory.join("raft"), "log");
+    files.pop().expect("a write-ahead file")
 }
 
-#[test]
-fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path();
-        assert_eq!(stored_identity(path).unwrap(), None);
-        open(path).close().await.unwrap();
-        assert_eq!(stored_identity(path).unwrap(), Some(IDENTITY));
+#[tokio::test(flavor = "multi_thread")]
+async fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    assert_eq!(stored_identity(path).unwrap(), None);
+    open(path).close().await.unwrap();
+    assert_eq!(stored_identity(path).unwrap(), Some(IDENTITY));
 
-        let error = refused(
-            path,
-            Identity {
-                node_id: 2,
-                ..IDENTITY
-            },
-        );
-        assert!(
-            matches!(
-                error,
-                StoreError::WrongNode {
-                    found: 1,
-                    expected: 2,
-                    ..
-                }
-            ),
-            "{error}"
-        );
-        let error = refused(
-            path,
-            Identity {
-                cluster_id: [9; 16],
-                ..IDENTITY
-            },
-        );
-        assert!(matches!(error, StoreError::WrongCluster { .. }), "{error}");
+    let (mut other_node, mut other_cluster) = (IDENTITY, IDENTITY);
+    other_node.node_id = 2;
+    other_cluster.cluster_id = [9; 16];
+    let error = refused(path, other_node);
+    assert!(
+        matches!(
+            error,
+            WrongNode {
+                found: 1,
+                expected: 2,
+                ..
+            }
+        ),
+        "{error}"
+    );
+    let error = refused(path, other_cluster);
+    assert!(matches!(error, WrongCluster { .. }), "{error}");
 
-        let header = path.join("FORMAT");
-        let good = fs::read_to_string(&header).unwrap();
-        fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 1")).unwrap();
-        let error = refused(path, IDENTITY);
-        assert!(
-            matches!(error, StoreError::OlderVersion { found: 1, .. }),
-            "{error}"
-        );
-        fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 4")).unwrap();
-        let error = refused(path, IDENTITY);
-        assert!(
-            matches!(error, StoreError::NewerVersion { found: 4, .. }),
-            "{error}"
-        );
-        fs::write(&header, good.replace("node 1", "node 7")).unwrap();
-        let error = refused(path, IDENTITY);
-        assert!(matches!(error, StoreError::DamagedHeader { .. }), "{error}");
-        fs::remove_file(&header).unwrap();
-        let error = refused(path, IDENTITY);
-        assert!(matches!(error, StoreError::MissingHeader { .. }), "{error}");
+    let header = path.join("FORMAT");
+    let good = fs::read_to_string(&header).unwrap();
+    fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 1")).unwrap();
+    let error = refused(path, IDENTITY);
+    assert!(matches!(error, OlderVersion { found: 1, .. }), "{error}");
+    fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 4")).unwrap();
+    let error = refused(path, IDENTITY);
+    assert!(matches!(error, NewerVersion { found: 4, .. }), "{error}");
+    fs::write(&header, good.replace("node 1", "node 7")).unwrap();
+    let error = refused(path, IDENTITY);
+    assert!(matches!(error, DamagedHeader { .. }), "{error}");
+    fs::remove_file(&header).unwrap();
+    let error = refused(path, IDENTITY);
+    assert!(matches!(error, MissingHeader { .. }), "{error}");
 
-        fs::write(&header, good).unwrap();
-        open(path).close().await.unwrap();
-    });
+    fs::write(&header, good).unwrap();
+    open(path).close().await.unwrap();
 }
 
-#[test]
-fn state_of_another_cluster_is_refused_behind_the_right_header() {
-    TypeConfig::run(async {
-        let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        open(ours.path()).close().await.unwrap();
-        let mut foreign = options(theirs.path());
-        foreign.identity.cluster_id = [9; 16];
-        Store::open(&foreign).unwrap().close().await.unwrap();
-        fs::remove_dir_all(ours.path().join("state")).unwrap();
-        fs::rename(theirs.path().join("state"), ours.path().join("state")).unwrap();
-        let error = refused(ours.path(), IDENTITY);
-        assert!(matches!(error, StoreError::WrongCluster { .. }), "{error}");
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn state_of_another_cluster_is_refused_behind_the_right_header() {
+    let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    open(ours.path()).close().await.unwrap();
+    let mut foreign = options(theirs.path());
+    foreign.identity.cluster_id = [9; 16];
+    Store::open(&foreign).unwrap().close().await.unwrap();
+    fs::remove_dir_all(ours.path().join("state")).unwrap();
+    fs::rename(theirs.path().join("state"), ours.path().join("state")).unwrap();
+    let error = refused(ours.path(), IDENTITY);
+    assert!(matches!(error, WrongCluster { .. }), "{error}");
 }
 
-#[test]
-fn directory_in_use_is_refused_until_it_is_closed() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let error = refused(directory.path(), IDENTITY);
-        assert!(matches!(error, StoreError::InUse { .. }), "{error}");
-        assert!(error.to_string().contains("in use by another process"));
-        store.close().await.unwrap();
-        open(directory.path()).close().await.unwrap();
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn directory_in_use_is_refused_until_it_is_closed() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    let error = refused(directory.path(), IDENTITY);
+    assert!(matches!(error, InUse { .. }), "{error}");
+    assert!(error.to_string().contains("in use by another process"));
+    store.close().await.unwrap();
+    open(directory.path()).close().await.unwrap();
 }
 
-#[test]
-fn torn_tail_of_the_log_is_forgiven_wherever_it_is_torn() {
-    TypeConfig::run(async {
-        for torn_bytes in [1, 5, 200, 777, 2_000] {
-            let directory = tempfile::tempdir().unwrap();
-            fill(directory.path(), 20).await;
-            let file = write_ahead_file(directory.path());
-            let length = fs::metadata(&file).unwrap().len();
-            let file = fs::File::options().write(true).open(&file).unwrap();
-            file.set_len(length - torn_bytes).unwrap();
-            let mut log = open(directory.path()).log();
-            let entries = log.try_get_log_entries(..).await.unwrap();
-            let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();
-            let kept = indexes.len() as u64;
-            assert_eq!(indexes, (0..kept).collect::<Vec<_>>(), "a prefix");
-            // An entry takes between 200 and 250 bytes of the file.
-            let lost = 20 - kept;
-            assert!(
-                (1..=torn_bytes / 200 + 1).contains(&lost),
-                "{lost} of {torn_bytes} bytes"
-            );
-        }
-    });
-}
-
-#[test]
-fn damage_inside_the_log_is_refused_instead_of_losing_what_follows() {
-    TypeConfig::run(async {
+#[tokio::test(flavor = "multi_thread")]
+async fn torn_tail_of_the_log_is_forgiven_wherever_it_is_torn() {
+    for torn_bytes in [1, 5, 200, 777, 2_000] {
         let directory = tempfile::tempdir().unwrap();
         fill(directory.path(), 20).await;
         let file = write_ahead_file(directory.path());
-        let mut bytes = fs::read(&file).unwrap();
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 0xff;
-        fs::write(&file, bytes).unwrap();
-        let error = refused(directory.path(), IDENTITY);
-        assert!(matches!(error, StoreError::OpenDatabase { .. }), "{error}");
-    });
+        let length = fs::metadata(&file).unwrap().len();
+        let file = fs::File::options().write(true).open(&file).unwrap();
+        file.set_len(length - torn_bytes).unwrap();
+        let mut log = open(directory.path()).log();
+        let entries = log.try_get_log_entries(..).await.unwrap();
+        let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();
+        let kept = indexes.len() as u64;
+        assert_eq!(indexes, (0..kept).collect::<Vec<_>>(), "a prefix");
+        // An entry takes between 200 and 250 bytes of the file.
+        let lost = 20 - kept;
+        assert!(
+            (1..=torn_bytes / 200 + 1).contains(&lost),
+            "{lost} of {torn_bytes} bytes"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damage_inside_the_log_is_refused_instead_of_losing_what_follows() {
+    let directory = tempfile::tempdir().unwrap();
+    fill(directory.path(), 20).await;
+    let file = write_ahead_file(directory.path());
+    let mut bytes = fs::read(&file).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 0xff;
+    fs::write(&file, bytes).unwrap();
+    let error = refused(directory.path(), IDENTITY);
+    assert!(matches!(error, OpenDatabase { .. }), "{error}");
 }
 
 /// A whole filter of a large file is larger than a shard of the cache and is never kept in it: each
 /// look-up then reads a megabyte and checks it.
-#[test]
-fn filters_and_indexes_of_the_state_are_kept_in_parts() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        open(directory.path()).close().await.unwrap();
-        let state = directory.path().join("state");
-        let generation = fs::read_dir(state).unwrap().find_map(|entry| {
-            let path = entry.unwrap().path();
-            path.is_dir().then_some(path)
-        });
-        let mut options = fs::read_dir(generation.unwrap())
-            .unwrap()
-            .filter_map(|entry| {
-                let path = entry.unwrap().path();
-                let name = path.file_name()?.to_str()?;
-                name.starts_with("OPTIONS-")
-                    .then(|| fs::read_to_string(&path).unwrap())
-            });
-        let options = options.next().unwrap();
-        for line in [
-            "index_type=kTwoLevelIndexSearch",
-            "partition_filters=true",
-            "cache_index_and_filter_blocks=true",
-        ] {
-            assert!(options.contains(line), "{line} is not in {options}");
-        }
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn filters_and_indexes_of_the_state_are_kept_in_parts() {
+    let directory = tempfile::tempdir().unwrap();
+    open(directory.path()).close().await.unwrap();
+    let mut files = paths_in(&directory.path().join("state/gen-00000001")).into_iter();
+    let options = files.find(|path| path.to_string_lossy().contains("/OPTIONS-"));
+    let options = fs::read_to_string(options.unwrap()).unwrap();
+    for line in [
+        "index_type=kTwoLevelIndexSearch",
+        "partition_filters=true",
+        "cache_index_and_filter_blocks=true",
+    ] {
+        assert!(options.contains(line), "{line} is not in {options}");
+    }
 }
 
 /// Everything below a directory: sizes, times of the last change, and modes.
@@ -214,8 +170,7 @@ fn below(directory: &Path) -> BTreeMap<PathBuf, (u64, i64, i64, u32)> {
     while let Some(path) = open.pop() {
         let about = fs::symlink_metadata(&path).unwrap();
         if about.is_dir() {
-            let entries = fs::read_dir(&path).unwrap();
-            open.extend(entries.map(|entry| entry.unwrap().path()));
+            open.extend(paths_in(&path));
         }
         let mode = about.permissions().mode() & 0o777;
         let changed = (about.ctime(), about.ctime_nsec());
@@ -224,33 +179,27 @@ fn below(directory: &Path) -> BTreeMap<PathBuf, (u64, i64, i64, u32)> {
     found
 }
 
-#[test]
-fn looking_at_still_books_changes_no_file_and_keeps_the_node_away() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path();
-        assert!(StillBooks::open(path).unwrap().is_none());
-        let store = open(path);
-        let entries = [blank(1, 0), settings(1, 1), command(1, 2, "newest")];
-        let entries = entries.map(|entry| Ok((entry, None)));
-        store.state().apply(stream::iter(entries)).await.unwrap();
-        assert!(matches!(
-            StillBooks::open(path),
-            Err(StoreError::InUse { .. })
-        ));
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn looking_at_still_books_changes_no_file_and_keeps_the_node_away() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    assert!(StillBooks::open(path).unwrap().is_none());
+    let store = open(path);
+    let entries = [blank(1, 0), settings(1, 1), command(1, 2, "newest")];
+    try_apply(&store, entries).await.unwrap();
+    assert!(matches!(StillBooks::open(path), Err(InUse { .. })));
+    store.close().await.unwrap();
 
-        let before = below(path);
-        let books = StillBooks::open(path).unwrap().unwrap();
-        let reason = books.read(|state| LedgerView::new(state).payouts_paused());
-        assert_eq!(reason.unwrap().as_deref(), Some("newest"));
-        assert!(StillBooks::open(path).unwrap().is_some(), "others may look");
-        let error = refused(path, IDENTITY);
-        assert!(matches!(error, StoreError::InUse { .. }), "{error}");
-        drop(books);
-        assert_eq!(below(path), before);
-        open(path).close().await.unwrap();
-    });
+    let before = below(path);
+    let books = StillBooks::open(path).unwrap().unwrap();
+    let reason = books.read(|state| LedgerView::new(state).payouts_paused());
+    assert_eq!(reason.unwrap().as_deref(), Some("newest"));
+    assert!(StillBooks::open(path).unwrap().is_some(), "others may look");
+    let error = refused(path, IDENTITY);
+    assert!(matches!(error, InUse { .. }), "{error}");
+    drop(books);
+    assert_eq!(below(path), before);
+    open(path).close().await.unwrap();
 }
 
 fn set_mode(path: &Path, mode: u32) {
@@ -261,80 +210,71 @@ fn mode(path: &Path) -> u32 {
     fs::metadata(path).unwrap().permissions().mode() & 0o777
 }
 
-#[test]
-fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
-    TypeConfig::run(async {
-        let root = tempfile::tempdir().unwrap();
-        let (data, backups) = (root.path().join("data"), root.path().join("backups"));
-        let request = |made_at_ms| BackupRequest {
-            directory: backups.clone(),
-            made_at_ms,
-            program: "test".to_owned(),
-            kept_max: 5,
-        };
-        let store = open(&data);
-        let entries = [blank(1, 0), settings(1, 1)].map(|entry| Ok((entry, None)));
-        store.state().apply(stream::iter(entries)).await.unwrap();
-        let first = store.state().back_up(&request(1)).unwrap().path;
-        store.close().await.unwrap();
-        for directory in [
-            &data,
-            &data.join("raft"),
-            &data.join("state"),
-            &backups,
-            &first,
-        ] {
-            assert_eq!(mode(directory), 0o700, "{}", directory.display());
-        }
-        for (path, (_, _, _, mode)) in below(&first) {
-            assert_eq!(mode & 0o077, 0, "{}", path.display());
-        }
+#[tokio::test(flavor = "multi_thread")]
+async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
+    let root = tempfile::tempdir().unwrap();
+    let (data, backups) = (root.path().join("data"), root.path().join("backups"));
+    let request = |made_at_ms| BackupRequest {
+        directory: backups.clone(),
+        made_at_ms,
+        program: "test".to_owned(),
+        kept_max: 5,
+    };
+    let store = open(&data);
+    apply_usual(&store, 0..2).await;
+    let first = store.state().back_up(&request(1)).unwrap().path;
+    store.close().await.unwrap();
+    for directory in [
+        &data,
+        &data.join("raft"),
+        &data.join("state"),
+        &backups,
+        &first,
+    ] {
+        assert_eq!(mode(directory), 0o700, "{}", directory.display());
+    }
+    for (path, (_, _, _, mode)) in below(&first) {
+        assert_eq!(mode & 0o077, 0, "{}", path.display());
+    }
 
-        let inner = ["raft", "state", "snapshots"].map(|name| data.join(name));
-        let wide = || {
-            inner
-                .iter()
-                .chain([&data, &first])
-                .for_each(|path| set_mode(path, 0o755));
-        };
-        wide();
-        let store = open(&data);
-        store.state().back_up(&request(2)).unwrap();
-        store.close().await.unwrap();
-        for path in inner.iter().chain([&data, &first]) {
-            assert_eq!(mode(path), 0o700, "{}", path.display());
-        }
+    let inner = ["raft", "state", "snapshots"].map(|name| data.join(name));
+    let wide = || {
+        inner
+            .iter()
+            .chain([&data, &first])
+            .for_each(|path| set_mode(path, 0o755));
+    };
+    wide();
+    let store = open(&data);
+    store.state().back_up(&request(2)).unwrap();
+    store.close().await.unwrap();
+    for path in inner.iter().chain([&data, &first]) {
+        assert_eq!(mode(path), 0o700, "{}", path.display());
+    }
 
-        // Somebody else's files beside the books: the folder stays as it is, the books are closed.
-        wide();
-        fs::write(data.join("notes.txt"), "x").unwrap();
-        open(&data).close().await.unwrap();
-        assert_eq!(mode(&data), 0o755);
-        assert!(inner.iter().all(|path| mode(path) == 0o700));
-    });
+    // Somebody else's files beside the books: the folder stays as it is, the books are closed.
+    wide();
+    fs::write(data.join("notes.txt"), "x").unwrap();
+    open(&data).close().await.unwrap();
+    assert_eq!(mode(&data), 0o755);
+    assert!(inner.iter().all(|path| mode(path) == 0o700));
 }
 
 /// RocksDB makes a database first and its write-ahead file then; a kill may come between.
-#[test]
-fn state_without_any_write_ahead_file_is_opened_all_the_same() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path();
-        open(path).close().await.unwrap();
-        let state = path.join("state/gen-00000001");
-        for file in fs::read_dir(&state).unwrap() {
-            let file = file.unwrap().path();
-            if file.extension().is_some_and(|extension| extension == "log") {
-                fs::remove_file(file).unwrap();
-            }
-        }
-        assert!(StillBooks::open(path).unwrap().is_some());
-        let store = open(path);
-        let entries = [blank(1, 0), settings(1, 1)].map(|entry| Ok((entry, None)));
-        store.state().apply(stream::iter(entries)).await.unwrap();
-        store.close().await.unwrap();
-        let store = open(path);
-        assert_eq!(store.reader().status().applied_index, Some(1));
-        store.close().await.unwrap();
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn state_without_any_write_ahead_file_is_opened_all_the_same() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    open(path).close().await.unwrap();
+    let state = path.join("state/gen-00000001");
+    for file in files_of(&state, "log") {
+        fs::remove_file(file).unwrap();
+    }
+    assert!(StillBooks::open(path).unwrap().is_some());
+    let store = open(path);
+    apply_usual(&store, 0..2).await;
+    store.close().await.unwrap();
+    let store = open(path);
+    assert_eq!(store.reader().status().applied_index, Some(1));
+    store.close().await.unwrap();
 }

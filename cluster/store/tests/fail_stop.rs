@@ -11,11 +11,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use std::task::Poll;
 
-use common::{append, blank, command, options_with};
-use futures_util::{future, stream};
+use common::*;
+use futures_util::future;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
-use openraft::type_config::TypeConfigExt;
-use raftpool_store::{Fault, Store, TypeConfig, Vote};
+use raftpool_store::{Fault, Store, Vote};
 
 /// A disk whose `fsync` waits for a gate, and whose writes fail on demand.
 #[derive(Default)]
@@ -83,150 +82,121 @@ async fn is_ready<F: Future + Unpin>(future: &mut F) -> bool {
     future::poll_fn(|context| Poll::Ready(Pin::new(&mut *future).poll(context).is_ready())).await
 }
 
-#[test]
-fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let Bench { store, disk, .. } = bench(directory.path());
-        let mut log = store.log();
-        disk.set_closed(true);
-        let mut durable = Vec::new();
-        for index in 0..10 {
-            durable.push(Box::pin(
-                append(&mut log, vec![blank(1, index)]).await.unwrap(),
-            ));
-            let read = log.try_get_log_entries(..).await.unwrap();
-            assert_eq!(read.len() as u64, index + 1);
-        }
-        let mut voter = store.log();
-        let vote = Vote::new(2, 1);
-        let mut voted = pin!(voter.save_vote(&vote));
-        // The sync thread is at the gate as soon as it reports a running sync.
-        while log.status().sync_running_ms.is_none() {
-            tokio::task::yield_now().await;
-        }
-        for waiting in &mut durable {
-            assert!(!is_ready(waiting).await, "acknowledged before the fsync");
-        }
-        assert!(
-            !is_ready(&mut voted).await,
-            "the vote was acknowledged before the fsync"
-        );
-        disk.set_closed(false);
-        for waiting in durable {
-            waiting.await.unwrap();
-        }
-        voted.await.unwrap();
-        let syncs = disk.syncs.load(Ordering::SeqCst);
-        assert!(syncs <= 3, "{syncs} syncs for what one or two could cover");
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
+    let directory = tempfile::tempdir().unwrap();
+    let Bench { store, disk, .. } = bench(directory.path());
+    let mut log = store.log();
+    disk.set_closed(true);
+    let mut durable = Vec::new();
+    for index in 0..10 {
+        durable.push(Box::pin(
+            append(&mut log, vec![blank(1, index)]).await.unwrap(),
+        ));
+        let read = log.try_get_log_entries(..).await.unwrap();
+        assert_eq!(read.len() as u64, index + 1);
+    }
+    let mut voter = store.log();
+    let vote = Vote::new(2, 1);
+    let mut voted = pin!(voter.save_vote(&vote));
+    // The sync thread is at the gate as soon as it reports a running sync.
+    while log.status().sync_running_ms.is_none() {
+        tokio::task::yield_now().await;
+    }
+    for waiting in &mut durable {
+        assert!(!is_ready(waiting).await, "acknowledged before the fsync");
+    }
+    assert!(
+        !is_ready(&mut voted).await,
+        "the vote was acknowledged before the fsync"
+    );
+    disk.set_closed(false);
+    for waiting in durable {
+        waiting.await.unwrap();
+    }
+    voted.await.unwrap();
+    let syncs = disk.syncs.load(Ordering::SeqCst);
+    assert!(syncs <= 3, "{syncs} syncs for what one or two could cover");
 }
 
-#[test]
-fn failed_sync_acknowledges_nothing_and_stops_the_store() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let Bench { store, disk, fatal } = bench(directory.path());
-        let mut log = store.log();
-        append(&mut log, vec![blank(1, 0)])
-            .await
-            .unwrap()
-            .await
-            .unwrap();
-        disk.fail_sync.store(true, Ordering::SeqCst);
-        let refused = append(&mut log, vec![blank(1, 1)])
-            .await
-            .unwrap()
-            .await
-            .unwrap_err();
-        assert!(refused.to_string().contains("no space left"), "{refused}");
-        // The disk is well again, but what it lost nobody knows: only a restart helps.
-        disk.fail_sync.store(false, Ordering::SeqCst);
-        let later = append(&mut log, vec![blank(1, 2)]).await;
-        assert!(later.is_err_and(|error| error.to_string().contains("has stopped")));
-        assert!(log.save_vote(&Vote::new(9, 1)).await.is_err());
-        assert_eq!(fatal.lock().unwrap().len(), 1, "told once");
-        assert!(store.fail_stop().reason().is_some());
-        drop(log);
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
+    let directory = tempfile::tempdir().unwrap();
+    let Bench { store, disk, fatal } = bench(directory.path());
+    let mut log = store.log();
+    append_durably(&mut log, vec![blank(1, 0)]).await;
+    disk.fail_sync.store(true, Ordering::SeqCst);
+    let refused = append(&mut log, vec![blank(1, 1)])
+        .await
+        .unwrap()
+        .await
+        .unwrap_err();
+    assert!(refused.to_string().contains("no space left"), "{refused}");
+    // The disk is well again, but what it lost nobody knows: only a restart helps.
+    disk.fail_sync.store(false, Ordering::SeqCst);
+    let later = append(&mut log, vec![blank(1, 2)]).await;
+    assert!(later.is_err_and(|error| error.to_string().contains("has stopped")));
+    assert!(log.save_vote(&Vote::new(9, 1)).await.is_err());
+    assert_eq!(fatal.lock().unwrap().len(), 1, "told once");
+    assert!(store.fail_stop().reason().is_some());
+    drop(log);
+    store.close().await.unwrap();
 
-        let store = bench(directory.path()).store;
-        let mut log = store.log();
-        let last = log
-            .get_log_state()
-            .await
-            .unwrap()
-            .last_log_id
-            .unwrap()
-            .index();
-        assert!(
-            last == 0 || last == 1,
-            "the acknowledged entry is there, the other may be"
-        );
-        append(&mut log, vec![blank(1, last + 1)])
-            .await
-            .unwrap()
-            .await
-            .unwrap();
-    });
+    let store = bench(directory.path()).store;
+    let mut log = store.log();
+    let last = log
+        .get_log_state()
+        .await
+        .unwrap()
+        .last_log_id
+        .unwrap()
+        .index();
+    assert!(
+        last == 0 || last == 1,
+        "the acknowledged entry is there, the other may be"
+    );
+    append_durably(&mut log, vec![blank(1, last + 1)]).await;
 }
 
-#[test]
-fn failed_write_acknowledges_nothing_and_stops_the_store() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let Bench { store, disk, fatal } = bench(directory.path());
-        let mut log = store.log();
-        disk.fail_write.store(true, Ordering::SeqCst);
-        let durable = append(&mut log, vec![blank(1, 0)]).await.unwrap();
-        assert!(durable.await.is_err());
-        disk.fail_write.store(false, Ordering::SeqCst);
-        assert!(log.save_vote(&Vote::new(1, 1)).await.is_err());
-        assert_eq!(fatal.lock().unwrap().len(), 1);
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_write_acknowledges_nothing_and_stops_the_store() {
+    let directory = tempfile::tempdir().unwrap();
+    let Bench { store, disk, fatal } = bench(directory.path());
+    let mut log = store.log();
+    disk.fail_write.store(true, Ordering::SeqCst);
+    let durable = append(&mut log, vec![blank(1, 0)]).await.unwrap();
+    assert!(durable.await.is_err());
+    disk.fail_write.store(false, Ordering::SeqCst);
+    assert!(log.save_vote(&Vote::new(1, 1)).await.is_err());
+    assert_eq!(fatal.lock().unwrap().len(), 1);
 }
 
-#[test]
-fn failed_write_of_the_state_changes_nothing_and_stops_the_store() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let Bench { store, disk, fatal } = bench(directory.path());
-        let mut state = store.state();
-        let apply = |entry| stream::iter([Ok((entry, None))]);
-        state.apply(apply(blank(1, 0))).await.unwrap();
-        disk.fail_state.store(true, Ordering::SeqCst);
-        assert!(state.apply(apply(command(1, 1, "second"))).await.is_err());
-        disk.fail_state.store(false, Ordering::SeqCst);
-        assert!(state.apply(apply(command(1, 1, "second"))).await.is_err());
-        let applied = state
-            .applied_state()
-            .await
-            .unwrap()
-            .0
-            .map(|applied| applied.index());
-        assert_eq!(applied, Some(0));
-        let mut log = store.log();
-        assert!(
-            append(&mut log, vec![blank(1, 0)]).await.is_err(),
-            "the log stops as well"
-        );
-        assert_eq!(fatal.lock().unwrap().len(), 1);
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_write_of_the_state_changes_nothing_and_stops_the_store() {
+    let directory = tempfile::tempdir().unwrap();
+    let Bench { store, disk, fatal } = bench(directory.path());
+    try_apply(&store, [blank(1, 0)]).await.unwrap();
+    disk.fail_state.store(true, Ordering::SeqCst);
+    assert!(try_apply(&store, [command(1, 1, "second")]).await.is_err());
+    disk.fail_state.store(false, Ordering::SeqCst);
+    assert!(try_apply(&store, [command(1, 1, "second")]).await.is_err());
+    let (applied, _) = store.state().applied_state().await.unwrap();
+    assert_eq!(applied.map(|applied| applied.index()), Some(0));
+    let mut log = store.log();
+    assert!(
+        append(&mut log, vec![blank(1, 0)]).await.is_err(),
+        "the log stops as well"
+    );
+    assert_eq!(fatal.lock().unwrap().len(), 1);
 }
 
-#[test]
-fn append_that_would_leave_a_hole_is_refused() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let Bench { store, fatal, .. } = bench(directory.path());
-        let mut log = store.log();
-        append(&mut log, vec![blank(1, 0), blank(1, 1)])
-            .await
-            .unwrap()
-            .await
-            .unwrap();
-        assert!(append(&mut log, vec![blank(1, 3)]).await.is_err());
-        assert_eq!(log.try_get_log_entries(..).await.unwrap().len(), 2);
-        assert!(fatal.lock().unwrap()[0].contains("does not follow"));
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn append_that_would_leave_a_hole_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let Bench { store, fatal, .. } = bench(directory.path());
+    let mut log = store.log();
+    append_durably(&mut log, vec![blank(1, 0), blank(1, 1)]).await;
+    assert!(append(&mut log, vec![blank(1, 3)]).await.is_err());
+    assert_eq!(log.try_get_log_entries(..).await.unwrap().len(), 2);
+    assert!(fatal.lock().unwrap()[0].contains("does not follow"));
 }

@@ -8,7 +8,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use common::{append, command, log_id, open};
+use common::*;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
@@ -50,12 +50,7 @@ impl Acknowledged {
 
 #[test]
 fn killed_process_loses_nothing_it_acknowledged() {
-    let seed = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok());
-    let seed: u64 = seed.unwrap_or_else(rand::random);
-    println!("RAFTPOOL_SEED={seed}");
-    let mut random = StdRng::seed_from_u64(seed);
+    let mut random = StdRng::seed_from_u64(seed());
     let directory = tempfile::tempdir().unwrap();
     let mut acknowledged = Acknowledged::default();
     for round in 0..ROUNDS {

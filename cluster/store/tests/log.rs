@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use common::{append, blank, command, log_id, open, options};
+use common::*;
 use futures_util::StreamExt;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;
@@ -27,58 +27,50 @@ fn index_of(entry: &Entry) -> u64 {
     entry.log_id.index()
 }
 
-#[test]
-fn stream_crosses_from_disk_to_memory_without_a_seam() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open_without_memory(directory.path());
-        let mut log = store.log();
-        for first in (0..1_000).step_by(100) {
-            let entries = (first..first + 100)
-                .map(|index| command(1, index, "x"))
-                .collect();
-            append(&mut log, entries).await.unwrap().await.unwrap();
-        }
-        assert!(log.status().tail_bytes <= 500);
-        let mut reader = log.get_log_reader().await;
-        let stream = reader.entries_stream(7..).await;
-        let read: Vec<_> = stream
-            .map(|entry| index_of(&entry.unwrap()))
-            .collect()
-            .await;
-        assert_eq!(read, (7..1_000).collect::<Vec<_>>());
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn stream_crosses_from_disk_to_memory_without_a_seam() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_without_memory(directory.path());
+    let mut log = store.log();
+    for first in (0..1_000).step_by(100) {
+        let entries = (first..first + 100)
+            .map(|index| command(1, index, "x"))
+            .collect();
+        append_durably(&mut log, entries).await;
+    }
+    assert!(log.status().tail_bytes <= 500);
+    let mut reader = log.get_log_reader().await;
+    let stream = reader.entries_stream(7..).await;
+    let read: Vec<_> = stream
+        .map(|entry| index_of(&entry.unwrap()))
+        .collect()
+        .await;
+    assert_eq!(read, (7..1_000).collect::<Vec<_>>());
 }
 
-#[test]
-fn limited_read_returns_some_entries_but_never_a_hole() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open_without_memory(directory.path());
-        let mut log = store.log();
-        let large = "x".repeat(700 << 10);
-        let entries = (0..6).map(|index| command(1, index, &large)).collect();
-        append(&mut log, entries).await.unwrap().await.unwrap();
-        let mut reader = log.get_log_reader().await;
-        for start in 0..6 {
-            let read = reader.limited_get_log_entries(start, 6).await.unwrap();
-            assert!(
-                !read.is_empty() && read.len() <= 2,
-                "{} entries of 700 KiB",
-                read.len()
-            );
-            assert_eq!(index_of(&read[0]), start);
-        }
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_read_returns_some_entries_but_never_a_hole() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_without_memory(directory.path());
+    let mut log = store.log();
+    let large = "x".repeat(700 << 10);
+    let entries = (0..6).map(|index| command(1, index, &large)).collect();
+    append_durably(&mut log, entries).await;
+    let mut reader = log.get_log_reader().await;
+    for start in 0..6 {
+        let read = reader.limited_get_log_entries(start, 6).await.unwrap();
+        assert!(
+            !read.is_empty() && read.len() <= 2,
+            "{} entries of 700 KiB",
+            read.len()
+        );
+        assert_eq!(index_of(&read[0]), start);
+    }
 }
 
 #[test]
 fn readers_see_no_hole_and_no_old_entry_while_the_log_changes() {
-    let seed: u64 = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok())
-        .unwrap_or_else(rand::random);
-    println!("RAFTPOOL_SEED={seed}");
+    let seed = seed();
     TypeConfig::run(async move {
         let directory = tempfile::tempdir().unwrap();
         let store = open_without_memory(directory.path());
@@ -106,7 +98,7 @@ async fn change(log: &mut raftpool_store::LogStore, mut random: StdRng) {
         let entries = (next..next + count)
             .map(|index| blank(term, index))
             .collect();
-        append(log, entries).await.unwrap().await.unwrap();
+        append_durably(log, entries).await;
         next += count;
         match random.random_range(0..6) {
             0 if next > purged + 20 => {
@@ -147,35 +139,29 @@ async fn read_until(mut reader: LogReader, done: Arc<AtomicBool>, mut random: St
     reads
 }
 
-#[test]
-fn truncated_and_purged_log_is_the_same_after_reopening() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let mut log = store.log();
-        let entries = (0..30).map(|index| blank(1, index)).collect();
-        append(&mut log, entries).await.unwrap().await.unwrap();
-        log.truncate_after(Some(log_id(1, 19))).await.unwrap();
-        append(&mut log, vec![blank(2, 20), blank(2, 21)])
-            .await
-            .unwrap()
-            .await
-            .unwrap();
-        log.purge(log_id(1, 9)).await.unwrap();
-        // An older purge changes nothing.
-        log.purge(log_id(1, 4)).await.unwrap();
-        let before = log.try_get_log_entries(..).await.unwrap();
-        assert_eq!(
-            before.iter().map(index_of).collect::<Vec<_>>(),
-            (10..22).collect::<Vec<_>>()
-        );
-        drop(log);
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn truncated_and_purged_log_is_the_same_after_reopening() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    let mut log = store.log();
+    let entries = (0..30).map(|index| blank(1, index)).collect();
+    append_durably(&mut log, entries).await;
+    log.truncate_after(Some(log_id(1, 19))).await.unwrap();
+    append_durably(&mut log, vec![blank(2, 20), blank(2, 21)]).await;
+    log.purge(log_id(1, 9)).await.unwrap();
+    // An older purge changes nothing.
+    log.purge(log_id(1, 4)).await.unwrap();
+    let before = log.try_get_log_entries(..).await.unwrap();
+    assert_eq!(
+        before.iter().map(index_of).collect::<Vec<_>>(),
+        (10..22).collect::<Vec<_>>()
+    );
+    drop(log);
+    store.close().await.unwrap();
 
-        let mut log = open(directory.path()).log();
-        assert_eq!(log.try_get_log_entries(..).await.unwrap(), before);
-        let state = log.get_log_state().await.unwrap();
-        assert_eq!(state.last_purged_log_id, Some(log_id(1, 9)));
-        assert_eq!(state.last_log_id, Some(log_id(2, 21)));
-    });
+    let mut log = open(directory.path()).log();
+    assert_eq!(log.try_get_log_entries(..).await.unwrap(), before);
+    let state = log.get_log_state().await.unwrap();
+    assert_eq!(state.last_purged_log_id, Some(log_id(1, 9)));
+    assert_eq!(state.last_log_id, Some(log_id(2, 21)));
 }

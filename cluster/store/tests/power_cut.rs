@@ -7,15 +7,11 @@
 mod common;
 
 use std::fs;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use common::{append, blank, command, open, settings};
-use futures_util::stream;
-use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
-use openraft::type_config::TypeConfigExt;
-use raftpool_ledger::view::LedgerView;
-use raftpool_store::{Entry, Founding, Identity, StateReader, Store, TypeConfig, found_anew};
+use common::*;
+use openraft::storage::{RaftLogReader, RaftLogStorage};
+use raftpool_store::{Entry, Founding, Store, found_anew};
 
 /// Entries that are left of the older file.
 const LEFT: u64 = 40;
@@ -29,30 +25,6 @@ fn entry(index: u64) -> Entry {
     }
 }
 
-fn write_ahead_files(database: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(database).unwrap();
-    let mut files: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
-    files.retain(|path| path.extension().is_some_and(|extension| extension == "log"));
-    files.sort();
-    files
-}
-
-fn copy_directory(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let to = to.join(entry.file_name());
-        match entry.file_type().unwrap().is_dir() {
-            true => copy_directory(&entry.path(), &to),
-            false => match fs::copy(entry.path(), to) {
-                // RocksDB removes files that nobody needs any more in the background.
-                Err(error) if error.kind() == ErrorKind::NotFound => {}
-                copied => drop(copied.unwrap()),
-            },
-        }
-    }
-}
-
 /// Writes entries from [`LEFT`] on until `database`, a directory below `root`, has begun another
 /// write-ahead file with some of them, and puts that file into the copy that was made before. Returns
 /// the index behind the last one written.
@@ -63,12 +35,12 @@ async fn cut_the_power(
     database: &str,
     mut write: impl AsyncFnMut(&Store, Entry),
 ) -> u64 {
-    let known = write_ahead_files(&root.join(database));
+    let known = files_of(&root.join(database), "log");
     let mut next = LEFT;
     let newer = loop {
         write(store, entry(next)).await;
         next += 1;
-        let files = write_ahead_files(&root.join(database));
+        let files = files_of(&root.join(database), "log");
         if let Some(newer) = files.into_iter().find(|file| !known.contains(file)) {
             break newer;
         }
@@ -83,116 +55,96 @@ async fn cut_the_power(
     next
 }
 
-fn digest(reader: &StateReader) -> (u64, [u8; 32]) {
-    let mut digest = [0; 32];
-    let index = reader.read(&mut |state| {
-        digest = LedgerView::new(state).digest()?;
-        Ok(())
-    });
-    (index.unwrap(), digest)
-}
-
 async fn apply(store: &Store, entry: Entry) {
-    let entries = stream::iter([Ok((entry, None))]);
-    store.state().apply(entries).await.unwrap();
+    try_apply(store, [entry]).await.unwrap();
 }
 
-#[test]
-fn state_without_the_end_of_an_older_write_ahead_file_goes_back_to_before_it() {
-    TypeConfig::run(async {
-        let root = tempfile::tempdir().unwrap();
-        let (directory, copy) = (root.path().join("a"), root.path().join("b"));
-        let store = open(&directory);
-        for index in 0..LEFT {
-            apply(&store, entry(index)).await;
-        }
-        copy_directory(&directory, &copy);
-        let expected = digest(&store.reader());
-        let database = "state/gen-00000001";
-        let next = cut_the_power(&store, &directory, &copy, database, apply).await;
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn state_without_the_end_of_an_older_write_ahead_file_goes_back_to_before_it() {
+    let root = tempfile::tempdir().unwrap();
+    let (directory, copy) = (root.path().join("a"), root.path().join("b"));
+    let store = open(&directory);
+    for index in 0..LEFT {
+        apply(&store, entry(index)).await;
+    }
+    copy_directory(&directory, &copy);
+    let expected = contents(&store.reader());
+    let database = "state/gen-00000001";
+    let next = cut_the_power(&store, &directory, &copy, database, apply).await;
+    store.close().await.unwrap();
 
-        let store = open(&copy);
-        assert_eq!(digest(&store.reader()), expected);
-        // The log brings back what is missing, and then it is as if nothing had happened.
-        for index in LEFT..next {
-            apply(&store, entry(index)).await;
-        }
-        let again = digest(&store.reader());
-        store.close().await.unwrap();
-        assert_eq!(digest(&open(&directory).reader()), again);
-        assert_eq!(
-            digest(&open(&copy).reader()),
-            again,
-            "also at the next start"
-        );
-    });
+    let store = open(&copy);
+    assert_eq!(contents(&store.reader()), expected);
+    // The log brings back what is missing, and then it is as if nothing had happened.
+    for index in LEFT..next {
+        apply(&store, entry(index)).await;
+    }
+    let again = contents(&store.reader());
+    store.close().await.unwrap();
+    assert_eq!(contents(&open(&directory).reader()), again);
+    assert_eq!(
+        contents(&open(&copy).reader()),
+        again,
+        "also at the next start"
+    );
 }
 
 async fn write(store: &Store, entry: Entry) {
     let mut log = store.log();
     let position = entry.log_id;
-    let durable = append(&mut log, vec![entry]).await.unwrap();
-    durable.await.unwrap();
+    append_durably(&mut log, vec![entry]).await;
     log.save_committed(Some(position)).await.unwrap();
 }
 
-#[test]
-fn log_without_the_end_of_an_older_write_ahead_file_ends_before_it_and_goes_on() {
-    TypeConfig::run(async {
-        let root = tempfile::tempdir().unwrap();
-        let (directory, copy) = (root.path().join("a"), root.path().join("b"));
-        let store = open(&directory);
-        for index in 0..LEFT {
-            write(&store, entry(index)).await;
-        }
-        copy_directory(&directory, &copy);
-        cut_the_power(&store, &directory, &copy, "raft", write).await;
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn log_without_the_end_of_an_older_write_ahead_file_ends_before_it_and_goes_on() {
+    let root = tempfile::tempdir().unwrap();
+    let (directory, copy) = (root.path().join("a"), root.path().join("b"));
+    let store = open(&directory);
+    for index in 0..LEFT {
+        write(&store, entry(index)).await;
+    }
+    copy_directory(&directory, &copy);
+    cut_the_power(&store, &directory, &copy, "raft", write).await;
+    store.close().await.unwrap();
 
-        let store = open(&copy);
-        let mut log = store.log();
-        let last = log.get_log_state().await.unwrap().last_log_id.unwrap();
-        assert_eq!(last.index(), LEFT - 1);
-        assert_eq!(log.read_committed().await.unwrap(), Some(last));
-        write(&store, entry(LEFT)).await;
-        let entries = log.try_get_log_entries(..).await.unwrap();
-        assert_eq!(entries, (0..=LEFT).map(entry).collect::<Vec<_>>());
-        drop(log);
-        store.close().await.unwrap();
-    });
+    let store = open(&copy);
+    let mut log = store.log();
+    let last = log.get_log_state().await.unwrap().last_log_id.unwrap();
+    assert_eq!(last.index(), LEFT - 1);
+    assert_eq!(log.read_committed().await.unwrap(), Some(last));
+    write(&store, entry(LEFT)).await;
+    let entries = log.try_get_log_entries(..).await.unwrap();
+    assert_eq!(entries, (0..=LEFT).map(entry).collect::<Vec<_>>());
+    drop(log);
+    store.close().await.unwrap();
 }
 
 /// Others had committed what this node's log has lost, and its state has it.
-#[test]
-fn cluster_founded_anew_on_a_state_that_is_ahead_of_its_log_keeps_its_first_entries() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        for index in 0..10 {
-            write(&store, entry(index)).await;
-        }
-        let position = entry(4).log_id;
-        store.log().purge(position).await.unwrap();
-        for index in 0..15 {
-            apply(&store, entry(index)).await;
-        }
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn cluster_founded_anew_on_a_state_that_is_ahead_of_its_log_keeps_its_first_entries() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    for index in 0..10 {
+        write(&store, entry(index)).await;
+    }
+    let position = entry(4).log_id;
+    store.log().purge(position).await.unwrap();
+    for index in 0..15 {
+        apply(&store, entry(index)).await;
+    }
+    store.close().await.unwrap();
 
-        let mut options = common::options(directory.path());
-        options.identity = Identity {
-            cluster_id: [0xc2; 16],
-            node_id: 1,
-        };
-        let founding = Founding {
-            peer_address: String::new(),
-            commands: vec![raftpool_ledger::command::Command::default()],
-        };
-        found_anew(&options, &founding, common::IDENTITY.cluster_id).unwrap();
-        let store = Store::open(&options).unwrap();
-        let entries = store.log().try_get_log_entries(..).await.unwrap();
-        let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();
-        assert_eq!(indexes, [15, 16]);
-        store.close().await.unwrap();
-    });
+    let mut options = common::options(directory.path());
+    options.identity.cluster_id = [0xc2; 16];
+    let founding = Founding {
+        peer_address: String::new(),
+        commands: vec![raftpool_ledger::command::Command::default()],
+    };
+    found_anew(&options, &founding, common::IDENTITY.cluster_id).unwrap();
+    let store = Store::open(&options).unwrap();
+    let entries = store.log().try_get_log_entries(..).await.unwrap();
+    let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();
+    assert_eq!(indexes, [15, 16]);
+    store.close().await.unwrap();
 }

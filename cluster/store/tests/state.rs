@@ -8,264 +8,200 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::Arc;
 
-use common::{blank, command, open, options, settings};
-use futures_util::stream;
+use common::*;
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
-use openraft::type_config::TypeConfigExt;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::spoil;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Outcome, StateError, StateRead};
-use raftpool_store::{
-    BackupRequest, Fault, SnapshotFiles, StateReader, StateStore, Store, TypeConfig,
-};
+use raftpool_store::{BackupRequest, Fault, SnapshotFiles, StateReader, Store};
 
-async fn apply(state: &mut StateStore, range: std::ops::Range<u64>) {
-    let entries = range.map(|index| match index {
-        // As in every log: the first entry sets the membership and is no command.
-        0 => Ok((blank(1, 0), None)),
-        1 => Ok((settings(1, 1), None)),
-        _ => Ok((command(1, index, &format!("reason {index}")), None)),
-    });
-    state.apply(stream::iter(entries)).await.unwrap();
+async fn snapshot(store: &Store) -> Arc<SnapshotFiles> {
+    let mut builder = store.state().get_snapshot_builder().await;
+    builder.build_snapshot().await.unwrap().snapshot
 }
 
-async fn snapshot(state: &mut StateStore) -> Arc<SnapshotFiles> {
-    state
-        .get_snapshot_builder()
-        .await
-        .build_snapshot()
-        .await
-        .unwrap()
-        .snapshot
-}
-
-/// Applied index, digest and the reason the newest command left.
-fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
-    let mut found = None;
-    let index = reader
-        .read(&mut |state| {
-            let view = LedgerView::new(state);
-            found = Some((view.digest()?, view.payouts_paused()?));
-            Ok(())
-        })
-        .unwrap();
-    let (digest, reason) = found.unwrap();
-    (index, digest, reason)
+async fn install(store: &Store, taken: &Arc<SnapshotFiles>) -> std::io::Result<()> {
+    let mut state = store.state();
+    state.install_snapshot(taken.meta(), taken.clone()).await
 }
 
 fn all_pairs(reader: &StateReader) -> Vec<(Vec<u8>, Vec<u8>)> {
     use raftpool_ledger::state::Direction;
-    let (mut up, mut down) = (Vec::new(), Vec::new());
-    reader
-        .read(&mut |state| {
-            let visit = |key: &[u8], value: &[u8], into: &mut Vec<_>| {
-                into.push((key.to_vec(), value.to_vec()));
-                std::ops::ControlFlow::Continue(())
-            };
-            let end = [0xff; 64];
-            state.scan(&[], &end, Direction::Ascending, &mut |k, v| {
-                visit(k, v, &mut up)
-            })?;
-            state.scan(&[], &end, Direction::Descending, &mut |k, v| {
-                visit(k, v, &mut down)
-            })
-        })
-        .unwrap();
+    let [up, mut down] = [Direction::Ascending, Direction::Descending].map(|direction| {
+        let mut pairs = Vec::new();
+        let mut visit = |key: &[u8], value: &[u8]| {
+            pairs.push((key.to_vec(), value.to_vec()));
+            std::ops::ControlFlow::Continue(())
+        };
+        let read = reader.read(&mut |state| state.scan(&[], &[0xff; 64], direction, &mut visit));
+        read.unwrap();
+        pairs
+    });
     down.reverse();
     assert_eq!(up, down, "both directions see the same");
     assert!(up.is_sorted());
     up
 }
 
-#[test]
-fn applied_entries_are_there_after_reopening() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let mut state = store.state();
-        state
-            .apply(stream::iter([Ok((blank(1, 0), None))]))
-            .await
-            .unwrap();
-        // More than a chunk holds.
-        apply(&mut state, 1..600).await;
-        let before = contents(&store.reader());
-        assert_eq!((before.0, before.2.as_deref()), (599, Some("reason 599")));
-        let pairs = all_pairs(&store.reader());
-        drop(state);
-        store.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn applied_entries_are_there_after_reopening() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    try_apply(&store, [blank(1, 0)]).await.unwrap();
+    // More than a chunk holds.
+    apply_usual(&store, 1..600).await;
+    let before = contents(&store.reader());
+    assert_eq!((before.0, before.2.as_deref()), (599, Some("reason 599")));
+    let pairs = all_pairs(&store.reader());
+    store.close().await.unwrap();
 
-        let store = open(directory.path());
-        assert_eq!(contents(&store.reader()), before);
-        assert_eq!(all_pairs(&store.reader()), pairs);
-        assert_eq!(*store.reader().applied().borrow(), Some(599));
-    });
+    let store = open(directory.path());
+    assert_eq!(contents(&store.reader()), before);
+    assert_eq!(all_pairs(&store.reader()), pairs);
+    assert_eq!(*store.reader().applied().borrow(), Some(599));
 }
 
-#[test]
-fn skipped_or_repeated_entry_is_refused() {
-    TypeConfig::run(async {
-        for index in [2, 3, 5] {
-            let directory = tempfile::tempdir().unwrap();
-            let mut options = options(directory.path());
-            options.on_fatal = Arc::new(|_| {});
-            let store = Store::open(&options).unwrap();
-            let mut state = store.state();
-            apply(&mut state, 0..4).await;
-            let entry = command(1, index, "x");
-            assert!(
-                state
-                    .apply(stream::iter([Ok((entry, None))]))
-                    .await
-                    .is_err(),
-                "{index}"
-            );
-        }
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn skipped_or_repeated_entry_is_refused() {
+    for index in [2, 3, 5] {
+        let directory = tempfile::tempdir().unwrap();
+        let mut options = options(directory.path());
+        options.on_fatal = Arc::new(|_| {});
+        let store = Store::open(&options).unwrap();
+        apply_usual(&store, 0..4).await;
+        let entry = command(1, index, "x");
+        assert!(try_apply(&store, [entry]).await.is_err(), "{index}");
+    }
 }
 
-#[test]
-fn query_sees_one_moment_while_entries_are_applied() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let mut state = store.state();
-        apply(&mut state, 0..5).await;
-        let reader = store.reader();
-        let mut applied = reader.applied();
-        let (go, wait) = std::sync::mpsc::channel::<()>();
-        let (begun, begins) = tokio::sync::oneshot::channel();
-        let query = std::thread::spawn(move || {
-            let mut begun = Some(begun);
-            let mut reasons = Vec::new();
-            let index = reader.read(&mut |state| {
-                let reason = |state: &dyn StateRead| LedgerView::new(state).payouts_paused();
-                reasons.push(reason(state)?);
-                begun.take().unwrap().send(()).unwrap();
-                wait.recv().unwrap();
-                reasons.push(reason(state)?);
-                Ok(())
-            });
-            (index.unwrap(), reasons)
+#[tokio::test(flavor = "multi_thread")]
+async fn query_sees_one_moment_while_entries_are_applied() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    apply_usual(&store, 0..5).await;
+    let reader = store.reader();
+    let mut applied = reader.applied();
+    let (go, wait) = std::sync::mpsc::channel::<()>();
+    let (begun, begins) = tokio::sync::oneshot::channel();
+    let query = std::thread::spawn(move || {
+        let mut begun = Some(begun);
+        let mut reasons = Vec::new();
+        let index = reader.read(&mut |state| {
+            let reason = |state: &dyn StateRead| LedgerView::new(state).payouts_paused();
+            reasons.push(reason(state)?);
+            begun.take().unwrap().send(()).unwrap();
+            wait.recv().unwrap();
+            reasons.push(reason(state)?);
+            Ok(())
         });
-        begins.await.unwrap();
-        apply(&mut state, 5..9).await;
-        applied.wait_for(|index| *index == Some(8)).await.unwrap();
-        go.send(()).unwrap();
-        let (index, reasons) = query.join().unwrap();
-        assert_eq!(index, 4);
-        assert_eq!(reasons, vec![Some("reason 4".to_owned()); 2]);
+        (index.unwrap(), reasons)
     });
+    begins.await.unwrap();
+    apply_usual(&store, 5..9).await;
+    applied.wait_for(|index| *index == Some(8)).await.unwrap();
+    go.send(()).unwrap();
+    let (index, reasons) = query.join().unwrap();
+    assert_eq!(index, 4);
+    assert_eq!(reasons, vec![Some("reason 4".to_owned()); 2]);
 }
 
-#[test]
-fn snapshot_carries_the_state_to_another_node() {
-    TypeConfig::run(async {
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (source, target) = (open(from.path()), open(to.path()));
-        let (mut sender, mut receiver) = (source.state(), target.state());
-        apply(&mut sender, 0..300).await;
-        apply(&mut receiver, 0..3).await;
-        let taken = snapshot(&mut sender).await;
-        apply(&mut sender, 300..310).await;
-        let reader = target.reader();
-        receiver
-            .install_snapshot(taken.meta(), taken.clone())
-            .await
-            .unwrap();
-        assert_eq!(contents(&reader).0, 299);
-        let kept = receiver.get_current_snapshot().await.unwrap().unwrap();
-        assert_eq!(kept.meta, *taken.meta());
-        assert!(kept.snapshot.path().starts_with(to.path()));
-        drop(kept);
-        // Both go on from there to the same state.
-        apply(&mut receiver, 300..310).await;
-        assert_eq!(all_pairs(&reader), all_pairs(&source.reader()));
-        let expected = contents(&reader);
-        drop((receiver, reader));
-        target.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_carries_the_state_to_another_node() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (source, target) = (open(from.path()), open(to.path()));
+    apply_usual(&source, 0..300).await;
+    apply_usual(&target, 0..3).await;
+    let taken = snapshot(&source).await;
+    apply_usual(&source, 300..310).await;
+    let reader = target.reader();
+    install(&target, &taken).await.unwrap();
+    assert_eq!(contents(&reader).0, 299);
+    let kept = target.state().get_current_snapshot().await;
+    let kept = kept.unwrap().unwrap();
+    assert_eq!(kept.meta, *taken.meta());
+    assert!(kept.snapshot.path().starts_with(to.path()));
+    drop(kept);
+    // Both go on from there to the same state.
+    apply_usual(&target, 300..310).await;
+    assert_eq!(all_pairs(&reader), all_pairs(&source.reader()));
+    let expected = contents(&reader);
+    drop(reader);
+    target.close().await.unwrap();
 
-        let target = open(to.path());
-        assert_eq!(contents(&target.reader()), expected);
-        let generations = fs::read_dir(to.path().join("state")).unwrap();
-        assert_eq!(
-            generations.count(),
-            2,
-            "the pointer and the generation in use"
-        );
-    });
+    let target = open(to.path());
+    assert_eq!(contents(&target.reader()), expected);
+    let generations = fs::read_dir(to.path().join("state")).unwrap();
+    assert_eq!(
+        generations.count(),
+        2,
+        "the pointer and the generation in use"
+    );
 }
 
-#[test]
-fn what_came_of_a_command_is_known_when_it_is_applied_and_not_behind_a_snapshot_or_restart() {
-    TypeConfig::run(async {
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (source, target) = (open(from.path()), open(to.path()));
-        let (mut sender, mut receiver) = (source.state(), target.state());
-        apply(&mut sender, 0..300).await;
-        let reader = source.reader();
-        assert_eq!(reader.outcome(0, 1), None, "it is no command");
-        assert_eq!(reader.outcome(1, 1), Some(Outcome::Done));
-        assert_eq!(reader.outcome(299, 1), Some(Outcome::Done));
-        assert_eq!(reader.outcome(299, 2), None, "nobody wrote that");
+#[tokio::test(flavor = "multi_thread")]
+async fn what_came_of_a_command_is_known_when_it_is_applied_and_not_behind_a_snapshot_or_restart() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (source, target) = (open(from.path()), open(to.path()));
+    apply_usual(&source, 0..300).await;
+    let reader = source.reader();
+    assert_eq!(reader.outcome(0, 1), None, "it is no command");
+    assert_eq!(reader.outcome(1, 1), Some(Outcome::Done));
+    assert_eq!(reader.outcome(299, 1), Some(Outcome::Done));
+    assert_eq!(reader.outcome(299, 2), None, "nobody wrote that");
 
-        apply(&mut receiver, 0..3).await;
-        let taken = snapshot(&mut sender).await;
-        let meta = taken.meta().clone();
-        receiver.install_snapshot(&meta, taken).await.unwrap();
-        let reader = target.reader();
-        assert_eq!(*reader.applied().borrow(), Some(299));
-        assert_eq!(reader.outcome(2, 1), Some(Outcome::Done));
-        assert_eq!(reader.outcome(299, 1), None);
-        apply(&mut receiver, 300..301).await;
-        assert_eq!(reader.outcome(300, 1), Some(Outcome::Done));
-        drop((receiver, reader));
-        target.close().await.unwrap();
-        assert_eq!(open(to.path()).reader().outcome(300, 1), None);
-    });
+    apply_usual(&target, 0..3).await;
+    let taken = snapshot(&source).await;
+    install(&target, &taken).await.unwrap();
+    let reader = target.reader();
+    assert_eq!(*reader.applied().borrow(), Some(299));
+    assert_eq!(reader.outcome(2, 1), Some(Outcome::Done));
+    assert_eq!(reader.outcome(299, 1), None);
+    apply_usual(&target, 300..301).await;
+    assert_eq!(reader.outcome(300, 1), Some(Outcome::Done));
+    drop(reader);
+    target.close().await.unwrap();
+    assert_eq!(open(to.path()).reader().outcome(300, 1), None);
 }
 
 /// RocksDB copies several column families while they are written: position and ledger must fit.
-#[test]
-fn what_is_copied_beside_the_writer_is_of_one_moment() {
-    TypeConfig::run(async {
-        let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let store = open(data.path());
-        let (mut writer, reader) = (store.state(), store.reader());
-        apply(&mut writer, 0..2).await;
-        let copier = store.state();
-        let directory = backups.path().to_owned();
-        let copying = std::thread::spawn(move || {
-            let copies = (0..8).map(|made_at_ms| {
-                let request = BackupRequest {
-                    directory: directory.clone(),
-                    made_at_ms,
-                    program: "test".to_owned(),
-                    kept_max: 1,
-                };
-                let made = copier.back_up(&request).unwrap().info.unwrap();
-                (made.index, made.digest)
-            });
-            copies.collect::<Vec<_>>()
+#[tokio::test(flavor = "multi_thread")]
+async fn what_is_copied_beside_the_writer_is_of_one_moment() {
+    let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let store = open(data.path());
+    let reader = store.reader();
+    apply_usual(&store, 0..2).await;
+    let copier = store.state();
+    let directory = backups.path().to_owned();
+    let copying = std::thread::spawn(move || {
+        let copies = (0..8).map(|made_at_ms| {
+            let request = BackupRequest {
+                directory: directory.clone(),
+                made_at_ms,
+                program: "test".to_owned(),
+                kept_max: 1,
+            };
+            let made = copier.back_up(&request).unwrap().info.unwrap();
+            (made.index, made.digest)
         });
-        let mut digests = BTreeMap::from([(1, contents(&reader).1)]);
-        let mut next = 2;
-        while !copying.is_finished() {
-            apply(&mut writer, next..next + 1).await;
-            digests.insert(next, contents(&reader).1);
-            next += 1;
-        }
-        let copies = copying.join().unwrap();
-        for (index, digest) in &copies {
-            assert_eq!(*digest, hex::encode(digests[index]), "at {index} of {next}");
-        }
-        assert!(
-            copies.last() > copies.first(),
-            "nothing was written meanwhile"
-        );
+        copies.collect::<Vec<_>>()
     });
+    let mut digests = BTreeMap::from([(1, contents(&reader).1)]);
+    let mut next = 2;
+    while !copying.is_finished() {
+        apply_usual(&store, next..next + 1).await;
+        digests.insert(next, contents(&reader).1);
+        next += 1;
+    }
+    let copies = copying.join().unwrap();
+    for (index, digest) in &copies {
+        assert_eq!(*digest, hex::encode(digests[index]), "at {index} of {next}");
+    }
+    assert!(
+        copies.last() > copies.first(),
+        "nothing was written meanwhile"
+    );
 }
 
 /// The checkpoints of a node, by index.
@@ -278,66 +214,57 @@ fn digests(reader: &StateReader) -> BTreeMap<u64, [u8; 32]> {
         .collect()
 }
 
-#[test]
-fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
-    TypeConfig::run(async {
-        let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (first, second) = (open(one.path()), open(two.path()));
-        apply(&mut first.state(), 0..300).await;
-        let mut state = second.state();
-        for (start, end) in [(0, 1), (1, 64), (64, 65), (65, 129)] {
-            apply(&mut state, start..end).await;
-        }
-        let reader = second.reader();
-        assert_eq!(
-            digests(&reader).into_keys().collect::<Vec<_>>(),
-            [0, 64, 128]
-        );
-        assert_eq!(digests(&reader)[&128], contents(&reader).1);
-        for index in 129..300 {
-            apply(&mut state, index..index + 1).await;
-        }
-        assert_eq!(digests(&reader), digests(&first.reader()));
-        // An entry without a command changes nothing, and has a checkpoint all the same.
-        apply(&mut state, 300..320).await;
-        let entry = Ok((blank(1, 320), None));
-        state.apply(stream::iter([entry])).await.unwrap();
-        assert_eq!(digests(&reader)[&320], contents(&reader).1);
-        drop((state, reader));
-        second.close().await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
+    let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (first, second) = (open(one.path()), open(two.path()));
+    apply_usual(&first, 0..300).await;
+    for (start, end) in [(0, 1), (1, 64), (64, 65), (65, 129)] {
+        apply_usual(&second, start..end).await;
+    }
+    let reader = second.reader();
+    assert_eq!(
+        digests(&reader).into_keys().collect::<Vec<_>>(),
+        [0, 64, 128]
+    );
+    assert_eq!(digests(&reader)[&128], contents(&reader).1);
+    for index in 129..300 {
+        apply_usual(&second, index..index + 1).await;
+    }
+    assert_eq!(digests(&reader), digests(&first.reader()));
+    // An entry without a command changes nothing, and has a checkpoint all the same.
+    apply_usual(&second, 300..320).await;
+    try_apply(&second, [blank(1, 320)]).await.unwrap();
+    assert_eq!(digests(&reader)[&320], contents(&reader).1);
+    drop(reader);
+    second.close().await.unwrap();
 
-        let second = open(two.path());
-        assert_eq!(digests(&second.reader()), BTreeMap::new());
-        apply(&mut first.state(), 300..320).await;
-        let entry = Ok((blank(1, 320), None));
-        first.state().apply(stream::iter([entry])).await.unwrap();
-        for store in [&first, &second] {
-            apply(&mut store.state(), 321..390).await;
-        }
-        assert_eq!(
-            digests(&second.reader())[&384],
-            digests(&first.reader())[&384]
-        );
-    });
+    let second = open(two.path());
+    assert_eq!(digests(&second.reader()), BTreeMap::new());
+    apply_usual(&first, 300..320).await;
+    try_apply(&first, [blank(1, 320)]).await.unwrap();
+    for store in [&first, &second] {
+        apply_usual(store, 321..390).await;
+    }
+    assert_eq!(
+        digests(&second.reader())[&384],
+        digests(&first.reader())[&384]
+    );
 }
 
-#[test]
-fn checkpoints_above_an_installed_snapshot_are_forgotten() {
-    TypeConfig::run(async {
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (source, target) = (open(from.path()), open(to.path()));
-        let (mut sender, mut receiver) = (source.state(), target.state());
-        apply(&mut sender, 0..100).await;
-        apply(&mut receiver, 0..200).await;
-        let taken = snapshot(&mut sender).await;
-        let meta = taken.meta().clone();
-        receiver.install_snapshot(&meta, taken).await.unwrap();
-        let kept = digests(&target.reader());
-        assert_eq!(kept.into_keys().collect::<Vec<_>>(), [0, 64]);
-        apply(&mut sender, 100..150).await;
-        apply(&mut receiver, 100..150).await;
-        assert_eq!(digests(&target.reader()), digests(&source.reader()));
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn checkpoints_above_an_installed_snapshot_are_forgotten() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (source, target) = (open(from.path()), open(to.path()));
+    apply_usual(&source, 0..100).await;
+    apply_usual(&target, 0..200).await;
+    let taken = snapshot(&source).await;
+    install(&target, &taken).await.unwrap();
+    let kept = digests(&target.reader());
+    assert_eq!(kept.into_keys().collect::<Vec<_>>(), [0, 64]);
+    apply_usual(&source, 100..150).await;
+    apply_usual(&target, 100..150).await;
+    assert_eq!(digests(&target.reader()), digests(&source.reader()));
 }
 
 /// A memory that goes wrong with one entry.
@@ -352,96 +279,69 @@ impl Fault for Spoils {
     }
 }
 
-#[test]
-fn spoiled_ledger_has_another_digest_from_then_on_and_after_reopening() {
-    TypeConfig::run(async {
-        let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let right = open(one.path());
-        let mut options = options(two.path());
-        options.fault = Some(Arc::new(Spoils(70)));
-        let wrong = Store::open(&options).unwrap();
-        for store in [&right, &wrong] {
-            apply(&mut store.state(), 0..130).await;
-        }
-        let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
-        assert_eq!(found[&64], expected[&64]);
-        assert_ne!(found[&128], expected[&128]);
-        wrong.close().await.unwrap();
-        let wrong = open(two.path());
-        for store in [&right, &wrong] {
-            apply(&mut store.state(), 130..200).await;
-        }
-        let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
-        assert_ne!(found[&192], expected[&192]);
-    });
+#[tokio::test(flavor = "multi_thread")]
+async fn spoiled_ledger_has_another_digest_from_then_on_and_after_reopening() {
+    let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let right = open(one.path());
+    let mut options = options(two.path());
+    options.fault = Some(Arc::new(Spoils(70)));
+    let wrong = Store::open(&options).unwrap();
+    for store in [&right, &wrong] {
+        apply_usual(store, 0..130).await;
+    }
+    let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
+    assert_eq!(found[&64], expected[&64]);
+    assert_ne!(found[&128], expected[&128]);
+    wrong.close().await.unwrap();
+    let wrong = open(two.path());
+    for store in [&right, &wrong] {
+        apply_usual(store, 130..200).await;
+    }
+    let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
+    assert_ne!(found[&192], expected[&192]);
 }
 
-#[test]
-fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
-    TypeConfig::run(async {
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let source = open(from.path());
-        let mut sender = source.state();
-        apply(&mut sender, 0..50).await;
-        let taken = snapshot(&mut sender).await;
-        let table = fs::read_dir(taken.path())
-            .unwrap()
-            .map(|file| file.unwrap().path());
-        let table = table
-            .into_iter()
-            .find(|path| path.extension() == Some("sst".as_ref()))
-            .unwrap();
-        let mut bytes = fs::read(&table).unwrap();
-        bytes[10] ^= 1;
-        // A new file: the old one is also a table of the sender's own state.
-        fs::remove_file(&table).unwrap();
-        fs::write(&table, bytes).unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let source = open(from.path());
+    apply_usual(&source, 0..50).await;
+    let taken = snapshot(&source).await;
+    let table = files_of(taken.path(), "sst").remove(0);
+    let mut bytes = fs::read(&table).unwrap();
+    bytes[10] ^= 1;
+    // A new file: the old one is also a table of the sender's own state.
+    fs::remove_file(&table).unwrap();
+    fs::write(&table, bytes).unwrap();
 
-        let mut options = options(to.path());
-        options.on_fatal = Arc::new(|_| {});
-        let target = Store::open(&options).unwrap();
-        let mut receiver = target.state();
-        apply(&mut receiver, 0..3).await;
-        let before = all_pairs(&target.reader());
-        let error = receiver
-            .install_snapshot(taken.meta(), taken.clone())
-            .await
-            .unwrap_err();
-        assert!(error.to_string().contains("is not what it was"), "{error}");
-        assert_eq!(all_pairs(&target.reader()), before);
-    });
+    let mut options = options(to.path());
+    options.on_fatal = Arc::new(|_| {});
+    let target = Store::open(&options).unwrap();
+    apply_usual(&target, 0..3).await;
+    let before = all_pairs(&target.reader());
+    let error = install(&target, &taken).await.unwrap_err();
+    assert!(error.to_string().contains("is not what it was"), "{error}");
+    assert_eq!(all_pairs(&target.reader()), before);
 }
 
-#[test]
-fn newest_snapshots_are_kept_and_unfinished_ones_removed() {
-    TypeConfig::run(async {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let mut state = store.state();
-        for round in 0..4 {
-            apply(&mut state, round * 10..(round + 1) * 10).await;
-            snapshot(&mut state).await;
-        }
-        drop(state);
-        store.close().await.unwrap();
-        let snapshots = directory.path().join("snapshots");
-        let names = || -> Vec<_> {
-            let mut names: Vec<_> = fs::read_dir(&snapshots)
-                .unwrap()
-                .map(|file| file.unwrap().file_name())
-                .collect();
-            names.sort();
-            names
-        };
-        let kept = names();
-        assert_eq!(kept.len(), 2, "{kept:?}");
-        fs::create_dir(snapshots.join("building")).unwrap();
-        fs::create_dir(directory.path().join("state/gen-00000009")).unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn newest_snapshots_are_kept_and_unfinished_ones_removed() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    for round in 0..4 {
+        apply_usual(&store, round * 10..(round + 1) * 10).await;
+        snapshot(&store).await;
+    }
+    store.close().await.unwrap();
+    let snapshots = directory.path().join("snapshots");
+    let kept = paths_in(&snapshots);
+    assert_eq!(kept.len(), 2, "{kept:?}");
+    fs::create_dir(snapshots.join("building")).unwrap();
+    fs::create_dir(directory.path().join("state/gen-00000009")).unwrap();
 
-        let store = open(directory.path());
-        assert_eq!(names(), kept);
-        assert!(!directory.path().join("state/gen-00000009").exists());
-        let newest = store.state().get_current_snapshot().await.unwrap().unwrap();
-        assert_eq!(newest.meta.last_log_id.unwrap().index(), 39);
-    });
+    let store = open(directory.path());
+    assert_eq!(paths_in(&snapshots), kept);
+    assert!(!directory.path().join("state/gen-00000009").exists());
+    let newest = store.state().get_current_snapshot().await.unwrap().unwrap();
+    assert_eq!(newest.meta.last_log_id.unwrap().index(), 39);
 }

@@ -5,17 +5,15 @@
 
 mod common;
 
-use std::io::ErrorKind;
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use common::{append, blank, command, open, options, settings};
-use futures_util::stream;
-use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
+use common::*;
+use openraft::storage::{RaftLogReader, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;
-use raftpool_store::{Entry, Fault, Store, TypeConfig, Vote};
+use raftpool_store::{Fault, Store, TypeConfig, Vote};
 
 const CHILD_DIRECTORY: &str = "RAFTPOOL_UNSYNCED_TEST_DIRECTORY";
 const CHILD_LOSES: &str = "RAFTPOOL_UNSYNCED_TEST_LOSES";
@@ -46,23 +44,13 @@ fn open_with(directory: &Path, loses_unsynced: bool) -> Store {
     Store::open(&options).unwrap()
 }
 
-fn entry(index: u64) -> Entry {
-    match index {
-        0 => blank(1, 0),
-        1 => settings(1, 1),
-        _ => command(1, index, &format!("reason {index}")),
-    }
-}
-
 /// Appends and applies entries and votes in a term, and returns when all that is acknowledged.
 async fn write(store: &Store, range: std::ops::Range<u64>, term: u64) {
-    let entries: Vec<_> = range.map(entry).collect();
+    let entries: Vec<_> = range.map(usual_entry).collect();
     let mut log = store.log();
-    let durable = append(&mut log, entries.clone()).await.unwrap();
-    durable.await.unwrap();
+    append_durably(&mut log, entries.clone()).await;
     log.save_vote(&Vote::new(term, 1)).await.unwrap();
-    let entries = entries.into_iter().map(|entry| Ok((entry, None)));
-    store.state().apply(stream::iter(entries)).await.unwrap();
+    try_apply(store, entries).await.unwrap();
 }
 
 /// What a next process finds: the last index, the term of the vote, and the applied index.
@@ -141,20 +129,4 @@ fn closing_does_not_save_what_was_not_synced() {
             assert_eq!(found(&copy).await, expected(loses_unsynced));
         }
     });
-}
-
-fn copy_directory(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).unwrap();
-    for entry in std::fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let to = to.join(entry.file_name());
-        match entry.file_type().unwrap().is_dir() {
-            true => copy_directory(&entry.path(), &to),
-            false => match std::fs::copy(entry.path(), to) {
-                // RocksDB removes files that nobody needs any more in the background.
-                Err(error) if error.kind() == ErrorKind::NotFound => {}
-                copied => drop(copied.unwrap()),
-            },
-        }
-    }
 }

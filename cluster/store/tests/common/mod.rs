@@ -2,19 +2,23 @@
 
 #![allow(dead_code, clippy::unwrap_used)]
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
+use futures_util::stream;
 use openraft::EntryPayload;
 use openraft::alias::LeaderIdOf;
-use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Command, PausePayouts};
 use raftpool_ledger::testing::{change_settings, sample_settings};
+use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
-    Entry, Identity, LogId, LogStore, OnFatal, Proposal, Store, StoreOptions, TypeConfig,
+    Entry, Identity, LogId, LogStore, OnFatal, Proposal, StateReader, Store, StoreOptions,
+    TypeConfig,
 };
 
 pub const IDENTITY: Identity = Identity {
@@ -65,6 +69,15 @@ pub fn settings(term: u64, index: u64) -> Entry {
     entry_of(term, index, change_settings(sample_settings()))
 }
 
+/// As in every log: the first entry sets the membership and is no command.
+pub fn usual_entry(index: u64) -> Entry {
+    match index {
+        0 => blank(1, 0),
+        1 => settings(1, 1),
+        _ => command(1, index, &format!("reason {index}")),
+    }
+}
+
 fn entry_of(term: u64, index: u64, body: Body) -> Entry {
     let command: Command = raftpool_ledger::compose("test", index, body);
     Entry {
@@ -77,8 +90,71 @@ fn entry_of(term: u64, index: u64, body: Body) -> Entry {
 pub async fn append(
     log: &mut LogStore,
     entries: Vec<Entry>,
-) -> std::io::Result<impl Future<Output = std::io::Result<()>> + use<>> {
+) -> io::Result<impl Future<Output = io::Result<()>> + use<>> {
     let (flushed, durable) = TypeConfig::oneshot();
     log.append(entries, IOFlushed::signal(flushed)).await?;
     Ok(async move { durable.await.expect("the callback is called") })
+}
+
+pub async fn append_durably(log: &mut LogStore, entries: Vec<Entry>) {
+    append(log, entries).await.unwrap().await.unwrap();
+}
+
+pub async fn try_apply(store: &Store, entries: impl Into<Vec<Entry>>) -> io::Result<()> {
+    let entries = entries.into().into_iter().map(|entry| Ok((entry, None)));
+    store.state().apply(stream::iter(entries)).await
+}
+
+pub async fn apply_usual(store: &Store, indexes: std::ops::Range<u64>) {
+    let entries: Vec<_> = indexes.map(usual_entry).collect();
+    try_apply(store, entries).await.unwrap();
+}
+
+/// Applied index, digest and the reason the newest command left.
+pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
+    let (mut digest, mut reason) = ([0; 32], None);
+    let index = reader.read(&mut |state| {
+        let view = LedgerView::new(state);
+        (digest, reason) = (view.digest()?, view.payouts_paused()?);
+        Ok(())
+    });
+    (index.unwrap(), digest, reason)
+}
+
+/// The seed of a random test, printed so that the run can be repeated.
+pub fn seed() -> u64 {
+    let given = std::env::var("RAFTPOOL_SEED").unwrap_or_default();
+    let seed = given.parse().unwrap_or_else(|_| rand::random());
+    println!("RAFTPOOL_SEED={seed}");
+    seed
+}
+
+/// Sorted by name.
+pub fn paths_in(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap();
+    let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths
+}
+
+/// A database's tables ("sst") or write-ahead files ("log"), oldest first.
+pub fn files_of(database: &Path, extension: &str) -> Vec<PathBuf> {
+    let mut files = paths_in(database);
+    files.retain(|path| path.extension() == Some(extension.as_ref()));
+    files
+}
+
+pub fn copy_directory(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for path in paths_in(from) {
+        let to = to.join(path.file_name().unwrap());
+        match path.is_dir() {
+            true => copy_directory(&path, &to),
+            false => match fs::copy(path, to) {
+                // RocksDB removes files that nobody needs any more in the background.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                copied => drop(copied.unwrap()),
+            },
+        }
+    }
 }
