@@ -100,16 +100,11 @@ fn units_of(bytes: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_store::Identity;
-
     use super::*;
+    use crate::testing;
 
     fn admission(in_flight_max: usize, in_flight_bytes_max: usize) -> Admission {
-        let identity = Identity {
-            cluster_id: [1; 16],
-            node_id: 1,
-        };
-        let mut config = RaftNodeConfig::new("unused", identity, Arc::new(|_| {}));
+        let mut config = testing::config("unused", 1);
         (config.in_flight_max, config.in_flight_bytes_max) = (in_flight_max, in_flight_bytes_max);
         Admission::new(&config)
     }

@@ -7,12 +7,9 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_store::Checkpoint;
-use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
 
 use crate::membership::Member;
-use crate::network::peer::peer_client::PeerClient;
-use crate::network::{AskError, Purpose, checkpoints_of, peer};
+use crate::network::{AskError, Channels, Method, PeerClient, Purpose, checkpoints_of, peer};
 use crate::node::RaftNode;
 use crate::version::announced;
 
@@ -73,13 +70,9 @@ impl RaftNode {
             let reason = format!("node {node_id} is not a member");
             return Err(AskError::NotSent(reason));
         };
-        let call = self.call(
-            (node_id, &address),
-            Purpose::Service,
-            timeout,
-            peer::AskRequest { request },
-            |mut client, request| async move { client.ask(request).await },
-        );
+        let (peer, message) = ((node_id, address.as_str()), peer::AskRequest { request });
+        let channels = self.channels()?;
+        let call = channels.call(peer, Purpose::Service, timeout, message, PeerClient::ask);
         Ok(call.await?.response)
     }
 
@@ -127,32 +120,27 @@ impl RaftNode {
         &self,
         peer: (u64, &str),
     ) -> Result<peer::StatusResponse, AskError> {
-        let call = self.call(
-            peer,
-            Purpose::Forward,
-            STATUS_TIMEOUT,
-            peer::StatusRequest {},
-            |mut client, request| async move { client.status(request).await },
-        );
-        call.await
+        let message = peer::StatusRequest {};
+        self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status)
+            .await
     }
 
-    /// Calls another node, for `timeout` at most.
-    pub(crate) async fn call<Q, A, F>(
+    /// Calls another node over the channel for [`Purpose::Forward`], for `timeout` at most.
+    pub(crate) async fn forward<Q, A>(
         &self,
         peer: (u64, &str),
-        purpose: Purpose,
         timeout: Duration,
         message: Q,
-        call: impl FnOnce(PeerClient<Channel>, Request<Q>) -> F,
-    ) -> Result<A, AskError>
-    where
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        match &self.channels {
-            Some(channels) => channels.call(peer, purpose, timeout, message, call).await,
-            None => Err(AskError::NotSent("this node runs alone".to_owned())),
-        }
+        method: impl Method<Q, A>,
+    ) -> Result<A, AskError> {
+        self.channels()?
+            .call(peer, Purpose::Forward, timeout, message, method)
+            .await
+    }
+
+    pub(crate) fn channels(&self) -> Result<&Channels, AskError> {
+        let alone = || AskError::NotSent("this node runs alone".to_owned());
+        self.channels.as_deref().ok_or_else(alone)
     }
 
     fn address_of(&self, node_id: u64) -> Option<String> {

@@ -15,9 +15,9 @@ use raftpool_store::{PoolNode, StoredMembership};
 use tokio::time::Instant;
 
 use self::checks::{check_caught_up, check_majority, check_two, has_own_log};
-use crate::leader::{ChangeError, HOPS_MAX, Route};
+use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
 use crate::membership::{Change, Member};
-use crate::network::{PeerAddress, Purpose, peer};
+use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
 
 /// For a whole change, tries included.
@@ -26,10 +26,6 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 
 type Result = std::result::Result<(), ChangeError>;
-
-fn refused<T>(reason: impl Into<String>) -> std::result::Result<T, ChangeError> {
-    Err(ChangeError::Refused(reason.into()))
-}
 
 impl RaftNode {
     /// Has a change made, here or by the leader elsewhere.
@@ -69,17 +65,11 @@ impl RaftNode {
     ) -> Result {
         use peer::change_members_response::Result as Changed;
         let message = peer::ChangeMembersRequest {
-            change: Some(change.message()),
+            change: Some(change.clone()),
             hops: route.hops,
             origin: route.origin,
         };
-        let call = self.call(
-            leader,
-            Purpose::Forward,
-            CHANGE_TIMEOUT,
-            message,
-            |mut client, request| async move { client.change_members(request).await },
-        );
+        let call = self.forward(leader, CHANGE_TIMEOUT, message, PeerClient::change_members);
         match call.await?.result {
             Some(Changed::Done(_)) => Ok(()),
             Some(Changed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
@@ -94,21 +84,14 @@ impl RaftNode {
         self.confirm_members().await?;
         self.finish_joint().await?;
         match change {
-            Change::AddLearner { node_id, address } => self.add_here(node_id, address).await,
-            Change::Promote {
-                node_ids,
-                is_forced,
-            } => self.promote_here(&node_ids, is_forced).await,
-            Change::Remove { node_id, is_forced } => self.remove_here(node_id, is_forced).await,
-            Change::Transfer { node_id } => self.transfer_here(node_id).await,
-            Change::Swap { old, new } => self.swap_here(old, new).await,
-            Change::Finalize {
-                version,
-                author,
-                reason,
-            } => self.finalize_here(version, author, reason).await,
-            Change::Move { node_id, address } => self.move_here(node_id, address).await,
-            Change::Revoke { node_id } => self.revoke_here(node_id).await,
+            Change::AddLearner(add) => self.add_here(add.node_id, add.address).await,
+            Change::Promote(asked) => self.promote_here(&asked.node_ids, asked.is_forced).await,
+            Change::Remove(remove) => self.remove_here(remove.node_id, remove.is_forced).await,
+            Change::Transfer(transfer) => self.transfer_here(transfer.node_id).await,
+            Change::Swap(swap) => self.swap_here(swap.old_node_id, swap.new_node_id).await,
+            Change::Finalize(finalize) => self.finalize_here(finalize).await,
+            Change::Move(moved) => self.move_here(moved.node_id, moved.address).await,
+            Change::Revoke(revoke) => self.revoke_here(revoke.node_id).await,
         }
     }
 
@@ -117,9 +100,7 @@ impl RaftNode {
     /// is committed is applied then, so that the finalized version is known as well.
     async fn confirm_members(&self) -> Result {
         let confirmed = self.read_index_here().await?;
-        let members = self.stored_membership();
-        let members = members.log_id().map_or(0, |log_id| log_id.index());
-        let index = confirmed.max(members);
+        let index = confirmed.max(self.members_index());
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         match self.wait_applied(index, deadline).await {
             true => Ok(()),
@@ -343,13 +324,7 @@ impl RaftNode {
     }
 
     async fn ask_admit(&self, peer: (u64, &str)) -> Result {
-        let call = self.call(
-            peer,
-            Purpose::Forward,
-            ASK_TIMEOUT,
-            peer::AdmitRequest {},
-            |mut client, request| async move { client.admit(request).await },
-        );
+        let call = self.forward(peer, ASK_TIMEOUT, peer::AdmitRequest {}, PeerClient::admit);
         call.await
             .map(drop)
             .or_else(|error| refused(error.to_string()))

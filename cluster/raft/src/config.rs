@@ -88,6 +88,11 @@ impl RaftNodeConfig {
         }
     }
 
+    /// None in a node that runs alone.
+    pub(crate) fn seeds(&self) -> &[String] {
+        self.peers.as_ref().map_or(&[], |peers| &peers.seeds)
+    }
+
     /// The settings of openraft.
     pub(crate) fn openraft(&self) -> Result<Arc<Config>, RaftNodeError> {
         let config = Config {
@@ -228,14 +233,11 @@ impl LogPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing;
 
     #[test]
     fn usual_settings_are_valid_and_keep_openrafts_own_snapshots_off() {
-        let identity = Identity {
-            cluster_id: [1; 16],
-            node_id: 1,
-        };
-        let config = RaftNodeConfig::new("unused", identity, Arc::new(|_| {}));
+        let config = testing::config("unused", 1);
         let openraft = config.openraft().unwrap();
         assert_eq!(openraft.snapshot_policy, SnapshotPolicy::Never);
         assert!(openraft.replication_lag_threshold > openraft.max_in_snapshot_log_to_keep);
@@ -243,12 +245,8 @@ mod tests {
 
     #[test]
     fn every_timing_that_a_configuration_may_have_is_one_that_openraft_takes() {
-        let identity = Identity {
-            cluster_id: [1; 16],
-            node_id: 1,
-        };
         for (heartbeat_ms, election_timeout_ms) in [(10, 20), (100, 250), (30_000, 60_000)] {
-            let mut config = RaftNodeConfig::new("unused", identity, Arc::new(|_| {}));
+            let mut config = testing::config("unused", 1);
             config.timing = Timing {
                 heartbeat_ms,
                 election_timeout_ms,

@@ -24,10 +24,11 @@ use futures_util::future::join_all;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use raftpool_store::{FailStop, StateReader};
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 
 use self::comparison::{Comparison, Difference, Finding};
-use crate::network::{Channels, Purpose, checkpoints_of, peer};
+use crate::monitor::every;
+use crate::network::{Channels, PeerClient, Purpose, checkpoints_of, peer};
 use crate::node::Raft;
 use crate::roster::Roster;
 use crate::status::Role;
@@ -62,8 +63,7 @@ pub(crate) struct Watcher {
 impl Watcher {
     /// Ends when this node has stopped.
     pub(crate) async fn run(self) {
-        let mut interval = tokio::time::interval(self.interval);
-        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut interval = every(self.interval);
         let mut comparison = Comparison::default();
         let mut undecided_since = None;
         while self.fail_stop.reason().is_none() {
@@ -145,7 +145,7 @@ impl Watcher {
                 Purpose::Forward,
                 ANSWER_TIMEOUT,
                 peer::StatusRequest {},
-                |mut client, request| async move { client.status(request).await },
+                PeerClient::status,
             );
             let answer = answer.await.ok();
             if answer.is_some() {

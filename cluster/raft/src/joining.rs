@@ -84,8 +84,7 @@ impl RaftNode {
     /// What the seeds, and the leaders they name, say of the cluster. Seeds that do not answer, or
     /// are in no cluster, are left out.
     async fn ask_seeds(&self) -> Vec<peer::StatusResponse> {
-        let seeds = self.config.peers.as_ref().map(|peers| peers.seeds.clone());
-        let seeds = seeds.unwrap_or_default();
+        let seeds = self.config.seeds();
         let asked = seeds.iter().map(|seed| self.ask_node((ANYBODY, seed)));
         let mut answers = Vec::new();
         for (seed, answer) in seeds.iter().zip(join_all(asked).await) {

@@ -63,6 +63,10 @@ impl ChangeError {
     }
 }
 
+pub(crate) fn refused<T>(reason: impl Into<String>) -> Result<T, ChangeError> {
+    Err(ChangeError::Refused(reason.into()))
+}
+
 impl From<AskError> for ChangeError {
     fn from(error: AskError) -> Self {
         match error {

@@ -60,6 +60,9 @@ mod network;
 
 mod error;
 
+#[cfg(test)]
+mod testing;
+
 pub use ask::{NodeStatus, PeerService};
 pub use certificates::{
     CertificateAuthority, CertificateError, CertificateTerms, PeerName, certified_name,

@@ -4,8 +4,11 @@ use openraft::Instant;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 
 use crate::leader::ChangeError;
-use crate::network::{Purpose, member_of, peer};
+use crate::network::{PeerClient, member_of, peer};
 use crate::node::RaftNode;
+
+/// What can be asked, as it is passed on to the leader; `peer.proto` says what each means.
+pub(crate) type Change = peer::change_members_request::Change;
 
 /// A member of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,45 +47,6 @@ impl Member {
     }
 }
 
-/// What can be asked.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Change {
-    AddLearner {
-        node_id: u64,
-        address: String,
-    },
-    Promote {
-        node_ids: Vec<u64>,
-        is_forced: bool,
-    },
-    Remove {
-        node_id: u64,
-        is_forced: bool,
-    },
-    Transfer {
-        node_id: u64,
-    },
-    Swap {
-        old: u64,
-        new: u64,
-    },
-    /// Not of who the members are, but of what all of them are known to understand.
-    Finalize {
-        version: u32,
-        author: String,
-        reason: String,
-    },
-    /// Where a member is found from now on.
-    Move {
-        node_id: u64,
-        address: String,
-    },
-    /// Refuse the certificates of a member that are older than the one it uses.
-    Revoke {
-        node_id: u64,
-    },
-}
-
 /// Changes of the membership. Any node takes them and passes them on to the leader. Each may be
 /// asked for again: what is done already is done. Each fails with [`ChangeError::Refused`] rather
 /// than do what would cost the cluster its majority.
@@ -93,42 +57,48 @@ impl RaftNode {
     /// again: the id must be larger than every id the cluster has ever seen.
     pub async fn add_learner(&self, node_id: u64, address: &str) -> Result<(), ChangeError> {
         let address = address.to_owned();
-        self.change(Change::AddLearner { node_id, address }).await
+        let add = peer::AddLearner { node_id, address };
+        self.change(Change::AddLearner(add)).await
     }
 
     /// Gives learners that have caught up a vote, all in one change. Two voters are refused
     /// unless forced: with two, the loss of either one stops the cluster.
     pub async fn promote(&self, node_ids: &[u64], is_forced: bool) -> Result<(), ChangeError> {
-        let node_ids = node_ids.to_vec();
-        self.change(Change::Promote {
-            node_ids,
+        let promote = peer::Promote {
+            node_ids: node_ids.to_vec(),
             is_forced,
-        })
-        .await
+        };
+        self.change(Change::Promote(promote)).await
     }
 
     /// Removes a node for ever; a leader hands over first. Two remaining voters are refused
     /// unless forced.
     pub async fn remove(&self, node_id: u64, is_forced: bool) -> Result<(), ChangeError> {
-        self.change(Change::Remove { node_id, is_forced }).await
+        let remove = peer::Remove { node_id, is_forced };
+        self.change(Change::Remove(remove)).await
     }
 
     /// Gives the vote of `old` to `new`, which was added before and has caught up, and removes `old`
     /// for ever, all in one change: the number of voters stays as it is. This is how a node that
     /// lost its disk is replaced.
     pub async fn swap(&self, old: u64, new: u64) -> Result<(), ChangeError> {
-        self.change(Change::Swap { old, new }).await
+        let swap = peer::Swap {
+            old_node_id: old,
+            new_node_id: new,
+        };
+        self.change(Change::Swap(swap)).await
     }
 
     /// Makes a voter the leader.
     pub async fn transfer(&self, node_id: u64) -> Result<(), ChangeError> {
-        self.change(Change::Transfer { node_id }).await
+        let transfer = peer::Transfer { node_id };
+        self.change(Change::Transfer(transfer)).await
     }
 
     /// Has every node refuse all certificates of a member that are older than the one it uses now, on the
     /// calls it makes and on those it answers. Those of nodes that were removed are refused anyway.
     pub async fn revoke(&self, node_id: u64) -> Result<(), ChangeError> {
-        self.change(Change::Revoke { node_id }).await
+        self.change(Change::Revoke(peer::Revoke { node_id })).await
     }
 
     /// The members, as the leader sees them if it can be reached, otherwise as this node knows
@@ -137,13 +107,8 @@ impl RaftNode {
         let Some((leader, address)) = self.leader_elsewhere() else {
             return self.members_here();
         };
-        let call = self.call(
-            (leader, &address),
-            Purpose::Forward,
-            self.config.linearize_timeout,
-            peer::StatusRequest {},
-            |mut client, request| async move { client.status(request).await },
-        );
+        let (timeout, message) = (self.config.linearize_timeout, peer::StatusRequest {});
+        let call = self.forward((leader, &address), timeout, message, PeerClient::status);
         match call.await {
             Ok(status) => status.members.into_iter().map(member_of).collect(),
             Err(_) => self.members_here(),
@@ -190,79 +155,5 @@ impl RaftNode {
             }
         };
         membership.nodes().map(member).collect()
-    }
-}
-
-impl Change {
-    pub(crate) fn of_message(message: peer::change_members_request::Change) -> Option<Self> {
-        use peer::change_members_request::Change as Message;
-        Some(match message {
-            Message::AddLearner(add) => Self::AddLearner {
-                node_id: add.node_id,
-                address: add.address,
-            },
-            Message::Promote(promote) => Self::Promote {
-                node_ids: promote.node_ids,
-                is_forced: promote.is_forced,
-            },
-            Message::Remove(remove) => Self::Remove {
-                node_id: remove.node_id,
-                is_forced: remove.is_forced,
-            },
-            Message::Transfer(transfer) => Self::Transfer {
-                node_id: transfer.node_id,
-            },
-            Message::Swap(swap) => Self::Swap {
-                old: swap.old_node_id,
-                new: swap.new_node_id,
-            },
-            Message::Finalize(finalize) => Self::Finalize {
-                version: finalize.version,
-                author: finalize.author,
-                reason: finalize.reason,
-            },
-            Message::Move(moved) => Self::Move {
-                node_id: moved.node_id,
-                address: moved.address,
-            },
-            Message::Revoke(revoke) => Self::Revoke {
-                node_id: revoke.node_id,
-            },
-        })
-    }
-
-    pub(crate) fn message(&self) -> peer::change_members_request::Change {
-        use peer::change_members_request::Change as Message;
-        match self.clone() {
-            Self::AddLearner { node_id, address } => {
-                Message::AddLearner(peer::AddLearner { node_id, address })
-            }
-            Self::Promote {
-                node_ids,
-                is_forced,
-            } => Message::Promote(peer::Promote {
-                node_ids,
-                is_forced,
-            }),
-            Self::Remove { node_id, is_forced } => {
-                Message::Remove(peer::Remove { node_id, is_forced })
-            }
-            Self::Transfer { node_id } => Message::Transfer(peer::Transfer { node_id }),
-            Self::Swap { old, new } => Message::Swap(peer::Swap {
-                old_node_id: old,
-                new_node_id: new,
-            }),
-            Self::Finalize {
-                version,
-                author,
-                reason,
-            } => Message::Finalize(peer::Finalize {
-                version,
-                author,
-                reason,
-            }),
-            Self::Move { node_id, address } => Message::Move(peer::Move { node_id, address }),
-            Self::Revoke { node_id } => Message::Revoke(peer::Revoke { node_id }),
-        }
     }
 }

@@ -11,7 +11,7 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_store::{FailStop, LogStore, Store, TypeConfig};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::MissedTickBehavior;
+use tokio::time::{Interval, MissedTickBehavior};
 
 use crate::config::{LogPolicy, RaftNodeConfig};
 use crate::node::Raft;
@@ -24,18 +24,20 @@ pub(crate) fn spawn(
     leadership: watch::Sender<Leadership>,
 ) -> Vec<JoinHandle<()>> {
     let fail_stop = store.fail_stop().clone();
-    let shorten = Shorten {
-        raft: raft.clone(),
-        log: store.log(),
-        policy: config.log_policy,
-    };
     let interval = Duration::from_millis(config.timing.heartbeat_ms);
     vec![
         tokio::spawn(beat(raft.clone(), interval)),
         tokio::spawn(publish(raft.clone(), fail_stop.clone(), leadership)),
         tokio::spawn(watch_disk(store.log(), fail_stop, config.sync_stall_limit)),
-        tokio::spawn(shorten.run()),
+        tokio::spawn(shorten(raft.clone(), store.log(), config.log_policy)),
     ]
+}
+
+/// Ticks at once and then once a period, without catching up on those that were missed.
+pub(crate) fn every(period: Duration) -> Interval {
+    let mut interval = tokio::time::interval(period);
+    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    interval
 }
 
 /// Who leads, as openraft sees it.
@@ -85,8 +87,7 @@ async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender
 /// Triggers heartbeats in their time; see `Timing::answer_limit_ms`. A node that does not lead sends
 /// none, whoever triggers them.
 async fn beat(raft: Raft, interval: Duration) {
-    let mut interval = tokio::time::interval(interval);
-    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut interval = every(interval);
     let metrics = raft.metrics();
     loop {
         interval.tick().await;
@@ -98,8 +99,7 @@ async fn beat(raft: Raft, interval: Duration) {
 }
 
 async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
-    let mut interval = tokio::time::interval((limit / 8).max(Duration::from_millis(10)));
-    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut interval = every((limit / 8).max(Duration::from_millis(10)));
     loop {
         interval.tick().await;
         let running = log.sync_running().unwrap_or_default();
@@ -111,43 +111,34 @@ async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
 }
 
 /// Makes snapshots, after each of which openraft purges what is older than the policy keeps.
-struct Shorten {
-    raft: Raft,
-    log: LogStore,
-    policy: LogPolicy,
-}
-
-impl Shorten {
-    async fn run(self) {
-        let mut interval = tokio::time::interval(self.policy.check_interval);
-        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut bytes_before = self.log.appended_bytes();
-        let mut asked_at = None;
-        loop {
-            interval.tick().await;
-            let (applied, covered) = {
-                let metrics = self.raft.metrics();
-                let metrics = metrics.borrow_watched();
-                let next = |log_id: Option<raftpool_store::LogId>| {
-                    log_id.map_or(0, |log_id| log_id.index() + 1)
-                };
-                (next(metrics.last_applied), next(metrics.snapshot))
+async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
+    let mut interval = every(policy.check_interval);
+    let mut bytes_before = log.appended_bytes();
+    let mut asked_at = None;
+    loop {
+        interval.tick().await;
+        let (applied, covered) = {
+            let metrics = raft.metrics();
+            let metrics = metrics.borrow_watched();
+            let next = |log_id: Option<raftpool_store::LogId>| {
+                log_id.map_or(0, |log_id| log_id.index() + 1)
             };
-            // One that was asked for is being made until it covers what was applied then.
-            if asked_at.is_some_and(|asked_at| covered < asked_at) {
-                continue;
+            (next(metrics.last_applied), next(metrics.snapshot))
+        };
+        // One that was asked for is being made until it covers what was applied then.
+        if asked_at.is_some_and(|asked_at| covered < asked_at) {
+            continue;
+        }
+        asked_at = None;
+        let bytes = log.appended_bytes();
+        let is_due = applied - covered.min(applied) >= policy.snapshot_entries
+            || bytes - bytes_before >= policy.snapshot_bytes;
+        if is_due && applied > covered {
+            tracing::info!(applied, covered, "making a snapshot");
+            if raft.trigger().snapshot().await.is_err() {
+                return;
             }
-            asked_at = None;
-            let bytes = self.log.appended_bytes();
-            let is_due = applied - covered.min(applied) >= self.policy.snapshot_entries
-                || bytes - bytes_before >= self.policy.snapshot_bytes;
-            if is_due && applied > covered {
-                tracing::info!(applied, covered, "making a snapshot");
-                if self.raft.trigger().snapshot().await.is_err() {
-                    return;
-                }
-                (asked_at, bytes_before) = (Some(applied), bytes);
-            }
+            (asked_at, bytes_before) = (Some(applied), bytes);
         }
     }
 }

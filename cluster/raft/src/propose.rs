@@ -22,8 +22,8 @@ use raftpool_store::Proposal;
 use tokio::time::Instant;
 
 use crate::admission::Permit;
-use crate::leader::{ChangeError, HOPS_MAX, Route};
-use crate::network::{Purpose, outcome_message, peer};
+use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
+use crate::network::{PeerClient, outcome_message, peer};
 use crate::node::RaftNode;
 
 /// How far the clock of whoever proposes may be ahead of the leader's. The ledger's time never goes
@@ -79,10 +79,7 @@ impl RaftNode {
         let command = match Command::decode(request.command.clone()) {
             // What this program does not know would be lost on the way into its log.
             Ok(command) if command.encode_to_vec() == request.command => command,
-            _ => {
-                let reason = "the leader does not know all of the command: upgrade it";
-                return Err(ChangeError::Refused(reason.to_owned()));
-            }
+            _ => return refused("the leader does not know all of the command: upgrade it"),
         };
         self.check(&command)?;
         self.check_clock(&command)?;
@@ -181,13 +178,7 @@ impl RaftNode {
             origin: route.origin,
             timeout_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX),
         };
-        let call = self.call(
-            leader,
-            Purpose::Forward,
-            timeout,
-            message,
-            |mut client, request| async move { client.propose(request).await },
-        );
+        let call = self.forward(leader, timeout, message, PeerClient::propose);
         match self.while_it_leads(leader.0, call).await?.result {
             Some(Proposed::Committed(peer::Committed { index, term, .. })) => {
                 Ok(Place { index, term })
@@ -247,7 +238,6 @@ impl RaftNode {
         if let Some(reason) = self.stopped() {
             return Err(ChangeError::Unknown(reason));
         }
-        let refused = |reason: String| Err(ChangeError::Refused(reason));
         if command.format != COMMAND_FORMAT {
             let format = command.format;
             return refused(format!(
@@ -255,7 +245,7 @@ impl RaftNode {
             ));
         }
         if command.body.is_none() {
-            return refused("the command has no body".to_owned());
+            return refused("the command has no body");
         }
         self.check_version(command)?;
         let (bytes, bytes_max) = (command.encoded_len(), self.config.command_bytes_max);

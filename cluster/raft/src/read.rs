@@ -7,7 +7,7 @@ use raftpool_ledger::cluster::ReadError;
 use tokio::time::Instant;
 
 use crate::leader::{ChangeError, reason_of};
-use crate::network::{Purpose, peer};
+use crate::network::{PeerClient, peer};
 use crate::node::RaftNode;
 
 impl RaftNode {
@@ -47,13 +47,9 @@ impl RaftNode {
         let Some((leader, address)) = self.leader_elsewhere() else {
             return self.read_index_here().await;
         };
-        let call = self.call(
-            (leader, &address),
-            Purpose::Forward,
-            deadline.saturating_duration_since(Instant::now()),
-            peer::ReadIndexRequest {},
-            |mut client, request| async move { client.read_index(request).await },
-        );
+        let timeout = deadline.saturating_duration_since(Instant::now());
+        let message = peer::ReadIndexRequest {};
+        let call = self.forward((leader, &address), timeout, message, PeerClient::read_index);
         // Whatever the reason, to ask again changes nothing.
         let again = |reason| Err(ChangeError::NotLed(reason));
         match self.while_it_leads(leader, call).await {

@@ -12,11 +12,11 @@ use openraft::ChangeMembers;
 use parking_lot::Mutex;
 use raftpool_store::PoolNode;
 use rcgen::{KeyPair, PublicKeyData};
-use tokio::time::MissedTickBehavior;
 
 use crate::certificates::{CertificateAuthority, CertificateStore};
-use crate::leader::ChangeError;
-use crate::network::{Purpose, peer};
+use crate::leader::{ChangeError, refused};
+use crate::monitor::every;
+use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
 
 /// The version of commands since which programs keep what is revoked: an older one would forget it
@@ -39,15 +39,13 @@ pub(crate) struct Renewal {
 
 /// Renews the node's certificate when a third of its time has passed, until the node is gone.
 pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
-    let mut interval = tokio::time::interval(LOOK_INTERVAL);
-    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut interval = every(LOOK_INTERVAL);
     let mut looks = 0;
     loop {
         interval.tick().await;
         looks += 1;
         if looks == LOOKS {
-            interval = tokio::time::interval(LOOK_INTERVAL_LATER);
-            interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            interval = every(LOOK_INTERVAL_LATER);
         }
         let Some(node) = node.upgrade().filter(|node| node.stopped().is_none()) else {
             return;
@@ -105,14 +103,15 @@ impl RaftNode {
         let request = peer::RenewRequest {
             public_key: public_key.into(),
         };
+        let channels = self.channels().map_err(|error| error.to_string())?;
         for other in self.other_members() {
             let address = self.roster.way_to(other, "");
-            let asked = self.call(
+            let asked = channels.call(
                 (other, &address),
                 Purpose::Service,
                 RENEW_TIMEOUT,
                 request.clone(),
-                |mut client, request| async move { client.renew(request).await },
+                PeerClient::renew,
             );
             match asked.await.map(|answer| answer.result) {
                 Ok(Some(Renewed::Certificate(certificate))) => return Ok(certificate),
@@ -152,7 +151,6 @@ impl RaftNode {
 
     /// Writes down from when on certificates of a member count: since the one it uses now.
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
-        let refused = |reason: String| Err(ChangeError::Refused(reason));
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {
             return refused(format!(

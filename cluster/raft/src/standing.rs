@@ -74,9 +74,7 @@ impl RaftNode {
     /// Asks the seeds of a node that knows no members whether `by` is one, so that nobody else takes it
     /// in. Where no seed answers, nobody can say.
     pub(crate) async fn check_admission(&self, by: u64) -> Result<(), String> {
-        let peers = self.config.peers.as_ref();
-        let seeds = peers.map_or(&[][..], |peers| peers.seeds.as_slice());
-        let asked = seeds.iter().map(|seed| async move {
+        let asked = self.config.seeds().iter().map(|seed| async move {
             let asked = self.ask_node((ANYBODY, seed));
             let answer = tokio::time::timeout(SEEDS_TIMEOUT, asked).await.ok()?;
             answer.ok().filter(|status| !status.members.is_empty())

@@ -221,7 +221,7 @@ impl RaftNode {
         }
     }
 
-    fn members_index(&self) -> u64 {
+    pub(crate) fn members_index(&self) -> u64 {
         let stored = self.stored_membership();
         stored.log_id().map_or(0, |log_id| log_id.index())
     }

@@ -16,7 +16,7 @@ use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
 
 use crate::ask::NodeStatus;
 use crate::error::RaftNodeError;
-use crate::leader::ChangeError;
+use crate::leader::{ChangeError, refused};
 use crate::membership::{Change, Member};
 use crate::network::peer;
 use crate::node::RaftNode;
@@ -64,36 +64,31 @@ impl RaftNode {
         }
         // Asked here first: a leader of the first version would not understand the change.
         if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
-            return Err(ChangeError::Refused(obstacle));
+            return refused(obstacle);
         }
-        let (author, reason) = (author.to_owned(), reason.to_owned());
-        self.change(Change::Finalize {
+        let finalize = peer::Finalize {
             version,
-            author,
-            reason,
-        })
-        .await
+            author: author.to_owned(),
+            reason: reason.to_owned(),
+        };
+        self.change(Change::Finalize(finalize)).await
     }
 
     /// Finalizes on the leader, which holds the membership still meanwhile.
-    pub(crate) async fn finalize_here(
-        &self,
-        version: u32,
-        author: String,
-        reason: String,
-    ) -> Result<(), ChangeError> {
+    pub(crate) async fn finalize_here(&self, asked: peer::Finalize) -> Result<(), ChangeError> {
+        let version = asked.version;
         // Fences the command: another leader may have other members.
         let term = self.leadership.borrow().term;
         if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
-            return Err(ChangeError::Refused(obstacle));
+            return refused(obstacle);
         }
         let now_ms = self.config.clock.as_ref().map_or(0, |clock| clock.now_ms());
         let finalize = FinalizeVersion {
             version,
-            reason,
+            reason: asked.reason,
             term,
         };
-        let command = compose(author, now_ms, Body::FinalizeVersion(finalize));
+        let command = compose(asked.author, now_ms, Body::FinalizeVersion(finalize));
         let committed = self.propose_as_leader(command).await;
         let committed = committed.map_err(|error| match error {
             // Overloaded: it may be tried again.
@@ -115,11 +110,10 @@ impl RaftNode {
         let Some(body) = &command.body else {
             return Ok(());
         };
-        let refused = |reason: String| Err(ChangeError::Refused(reason));
         if matches!(body, Body::FinalizeVersion(_)) {
             let reason = "a version is finalized by `raftpool cluster finalize`, which asks every \
                           member whether it knows it";
-            return refused(reason.to_owned());
+            return refused(reason);
         }
         let needed = version_needed(body);
         // Nearly all of them: nothing has to be read.
@@ -141,11 +135,7 @@ impl RaftNode {
         if known >= finalized.version {
             return Ok(());
         }
-        Err(ChangeError::Refused(too_old(
-            status.node_id,
-            known,
-            finalized.version,
-        )))
+        refused(too_old(status.node_id, known, finalized.version))
     }
 
     /// Refuses to run on books that are of a newer version than this program.

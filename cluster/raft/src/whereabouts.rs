@@ -12,11 +12,12 @@ use futures_util::future::join_all;
 use openraft::ChangeMembers;
 use parking_lot::Mutex;
 use raftpool_store::PoolNode;
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 
-use crate::leader::{ChangeError, Route};
+use crate::leader::{ChangeError, Route, refused};
 use crate::membership::Change;
-use crate::network::{ANYBODY, PeerAddress};
+use crate::monitor::every;
+use crate::network::{ANYBODY, PeerAddress, peer};
 use crate::node::RaftNode;
 
 /// How often a node looks whether it and the others are where they should be.
@@ -40,8 +41,7 @@ pub(crate) struct Told {
 
 /// Looks after where this node and the others are, until the node is gone.
 pub(crate) async fn keep_in_touch(node: Weak<RaftNode>) {
-    let mut interval = tokio::time::interval(INTERVAL);
-    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut interval = every(INTERVAL);
     let is_due = |looks: u32| looks <= LOOKS_EARLY || looks.is_multiple_of(10);
     let (mut looks, mut searches) = (0_u32, 0_u32);
     loop {
@@ -110,10 +110,10 @@ impl RaftNode {
     /// Looks for members that do not answer at the addresses of the configuration. That is how nodes
     /// find each other again when all of them have moved.
     async fn look_for_members(&self) {
-        let seeds = self.config.peers.as_ref().map(|peers| &peers.seeds);
-        let Some(seeds) = seeds.filter(|seeds| !seeds.is_empty()) else {
+        let seeds = self.config.seeds();
+        if seeds.is_empty() {
             return;
-        };
+        }
         let lost = self.lost_members().await;
         if lost.is_empty() {
             return;
@@ -176,10 +176,8 @@ impl RaftNode {
         if is_told {
             return;
         }
-        let change = Change::Move {
-            node_id,
-            address: self.address.clone(),
-        };
+        let address = self.address.clone();
+        let change = Change::Move(peer::Move { node_id, address });
         let told = match self.leads() {
             true => self.change_for_peer(change, Route::begin(node_id)).await,
             false => self.tell_others(&change).await,
@@ -209,28 +207,20 @@ impl RaftNode {
         let leader = self.leadership.borrow().leader_id;
         let mut others = self.other_members();
         others.sort_by_key(|id| Some(*id) != leader);
-        let mut result = Err(ChangeError::NotLed("no member answers".to_owned()));
         for other in others {
             let way = self.roster.way_to(other, "");
             let route = Route::begin(self.config.identity.node_id).next();
             let asked = self.pass_change_on(change, (other, &way), route);
-            let Ok(answer) = tokio::time::timeout(TELL_TIMEOUT, asked).await else {
-                continue;
-            };
-            match answer {
-                Err(ChangeError::NotLed(_)) => {}
-                answer => {
-                    result = answer;
-                    break;
-                }
+            match tokio::time::timeout(TELL_TIMEOUT, asked).await {
+                Err(_) | Ok(Err(ChangeError::NotLed(_))) => {}
+                Ok(answer) => return answer,
             }
         }
-        result
+        Err(ChangeError::NotLed("no member answers".to_owned()))
     }
 
     /// Writes down where a member is from now on, if it is not where it was any more.
     pub(crate) async fn move_here(&self, node_id: u64, address: String) -> Result<(), ChangeError> {
-        let refused = |reason: String| Err(ChangeError::Refused(reason));
         if let Err(error) = address.parse::<PeerAddress>() {
             return refused(error.to_string());
         }

@@ -63,10 +63,8 @@ impl CertificateAuthority {
         cluster_id: [u8; 16],
         now_ms: u64,
     ) -> Result<Self, CertificateError> {
-        let (certificate_path, key_path) = (
-            directory.join(AUTHORITY_CERTIFICATE),
-            directory.join(AUTHORITY_KEY),
-        );
+        let certificate_path = directory.join(AUTHORITY_CERTIFICATE);
+        let key_path = directory.join(AUTHORITY_KEY);
         for path in [&certificate_path, &key_path] {
             if path.exists() {
                 return Err(CertificateError::AuthorityExists { path: path.clone() });
@@ -152,18 +150,10 @@ impl CertificateAuthority {
         let key = KeyPair::generate().map_err(CertificateError::make("the node's key"))?;
         let made = self.sign(node_id, &key, terms, now_ms)?;
         create_directory(directory)?;
-        let certificate = directory.join(NODE_CERTIFICATE);
-        write(
-            &directory.join(NODE_KEY),
-            key.serialize_pem().as_bytes(),
-            0o600,
-        )?;
-        write(&certificate, made.as_bytes(), 0o644)?;
-        write(
-            &directory.join(AUTHORITY_CERTIFICATE),
-            self.certificate.as_bytes(),
-            0o644,
-        )
+        let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
+        put(NODE_KEY, &key.serialize_pem(), 0o600)?;
+        put(NODE_CERTIFICATE, &made, 0o644)?;
+        put(AUTHORITY_CERTIFICATE, &self.certificate, 0o644)
     }
 
     /// Makes a certificate, as PEM, for a node that has made its key itself and shows only the public

@@ -82,6 +82,11 @@ impl CertificateError {
         }
     }
 
+    pub(super) fn unusable(path: impl Into<PathBuf>, problem: impl ToString) -> Self {
+        let (path, problem) = (path.into(), problem.to_string());
+        Self::Unusable { path, problem }
+    }
+
     /// For `map_err` on the making of certificates.
     pub(super) fn make(what: &'static str) -> impl FnOnce(rcgen::Error) -> Self {
         move |source| Self::Make { what, source }

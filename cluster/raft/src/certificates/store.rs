@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use tokio::time::MissedTickBehavior;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -20,6 +19,7 @@ use super::error::CertificateError;
 use super::name::{PeerName, further_names, valid_from_ms};
 use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authority};
 use crate::Identity;
+use crate::monitor::every;
 
 /// How often the files are looked at.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -75,13 +75,7 @@ impl CertificateStore {
     /// # Errors
     /// When one is missing or unusable, or they are those of another node or cluster.
     pub fn open(directory: &Path, identity: Identity) -> Result<Self, CertificateError> {
-        Self::open_source(
-            Source {
-                directory: directory.into(),
-                renewed: None,
-            },
-            identity,
-        )
+        Self::open_source(directory, None, identity)
     }
 
     /// As `open`, with the certificate that the node may have renewed by itself in its data directory.
@@ -93,14 +87,16 @@ impl CertificateStore {
         data_directory: &Path,
         identity: Identity,
     ) -> Result<Self, CertificateError> {
-        let source = Source {
-            directory: directory.into(),
-            renewed: Some(data_directory.join(RENEWED)),
-        };
-        Self::open_source(source, identity)
+        Self::open_source(directory, Some(data_directory.join(RENEWED)), identity)
     }
 
-    fn open_source(source: Source, identity: Identity) -> Result<Self, CertificateError> {
+    fn open_source(
+        directory: &Path,
+        renewed: Option<PathBuf>,
+        identity: Identity,
+    ) -> Result<Self, CertificateError> {
+        let directory = directory.into();
+        let source = Source { directory, renewed };
         let material = Material::read(&source, identity, 1)?;
         Ok(Self {
             source,
@@ -162,8 +158,7 @@ impl CertificateStore {
 
     /// Looks at the files for ever.
     pub(crate) async fn follow(self: Arc<Self>) {
-        let mut interval = tokio::time::interval(POLL_INTERVAL);
-        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut interval = every(POLL_INTERVAL);
         let mut is_told = false;
         loop {
             interval.tick().await;
@@ -210,16 +205,10 @@ impl Material {
 
         let mut chain = parse_all(&certificate_path, &certificates)?;
         let trusted = parse_all(&authority_path, &authorities)?;
-        check_name(
-            &certificate_path,
-            &x509(&certificate_path, &chain[0])?,
-            identity,
-        )?;
-        let mut private_key =
-            PrivateKeyDer::from_pem_slice(&key).map_err(|error| CertificateError::Unusable {
-                path: key_path,
-                problem: error.to_string(),
-            })?;
+        let given = x509(&certificate_path, &chain[0])?;
+        check_name(&certificate_path, &given, identity)?;
+        let mut private_key = PrivateKeyDer::from_pem_slice(&key)
+            .map_err(|error| CertificateError::unusable(key_path, error))?;
         if let Some(renewed) = source.renewed(identity, &chain[0], &trusted) {
             (chain, private_key) = renewed;
         }
@@ -294,31 +283,22 @@ fn check_name(
 }
 
 fn name_of(path: &Path, certificate: &X509Certificate<'_>) -> Result<PeerName, CertificateError> {
-    PeerName::of(certificate).ok_or_else(|| CertificateError::Unusable {
-        path: path.into(),
-        problem: "names no node of a cluster".to_owned(),
-    })
+    PeerName::of(certificate)
+        .ok_or_else(|| CertificateError::unusable(path, "names no node of a cluster"))
 }
 
 fn parse_all(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
-    let unusable = |problem: String| CertificateError::Unusable {
-        path: path.into(),
-        problem,
-    };
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    let certificates = certificates.map_err(|error| unusable(error.to_string()))?;
+    let certificates = certificates.map_err(|error| CertificateError::unusable(path, error))?;
     match certificates.is_empty() {
-        true => Err(unusable("holds no certificate".to_owned())),
+        true => Err(CertificateError::unusable(path, "holds no certificate")),
         false => Ok(certificates),
     }
 }
 
 fn x509<'a>(path: &Path, der: &'a [u8]) -> Result<X509Certificate<'a>, CertificateError> {
     let parsed = X509Certificate::from_der(der);
-    let (_, certificate) = parsed.map_err(|error| CertificateError::Unusable {
-        path: path.into(),
-        problem: error.to_string(),
-    })?;
+    let (_, certificate) = parsed.map_err(|error| CertificateError::unusable(path, error))?;
     Ok(certificate)
 }
 

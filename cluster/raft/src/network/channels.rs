@@ -1,7 +1,6 @@
 //! One channel per peer and purpose, and calls with a deadline over it.
 
 use std::collections::HashMap;
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -76,6 +75,16 @@ impl AskError {
     }
 }
 
+/// A method of the generated client, such as `PeerClient::status`.
+pub(crate) trait Method<Q, A>:
+    AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>
+{
+}
+
+impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>> Method<Q, A> for M {}
+
+pub(super) type Answer<A> = Result<Response<A>, Status>;
+
 /// The channels of one node.
 pub(crate) struct Channels {
     identity: Identity,
@@ -128,23 +137,20 @@ impl Channels {
     }
 
     /// Calls a peer, for `deadline` at most.
-    pub(crate) async fn call<Q, A, F>(
+    pub(crate) async fn call<Q, A>(
         &self,
         (target, address): (u64, &str),
         purpose: Purpose,
         deadline: Duration,
         message: Q,
-        call: impl FnOnce(PeerClient<Channel>, Request<Q>) -> F,
-    ) -> Result<A, AskError>
-    where
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
+        method: impl Method<Q, A>,
+    ) -> Result<A, AskError> {
         let until = Instant::now() + deadline;
         let link = self.link((target, address), purpose, until).await?;
         let mut request = Request::new(message);
         envelope::address(&mut request, self.identity, target);
         envelope::sign(&mut request, self.instance);
-        match tokio::time::timeout_at(until, call(link.client.clone(), request)).await {
+        match tokio::time::timeout_at(until, method(&mut link.client.clone(), request)).await {
             Ok(Ok(response)) => {
                 self.heard(&link);
                 Ok(response.into_inner())

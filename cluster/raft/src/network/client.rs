@@ -14,8 +14,7 @@ use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
-use super::channels::{AskError, Channels, Purpose};
-use super::{convert, peer, snapshot};
+use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::roster::Roster;
 
 /// A message with entries may take longer than a heartbeat.
@@ -79,11 +78,19 @@ impl Client {
     fn address(&self) -> String {
         self.network.roster.way_to(self.target, &self.address)
     }
-}
 
-/// Whatever the reason, openraft waits a little and tries again.
-fn unreachable(error: AskError) -> RPCError<TypeConfig> {
-    Unreachable::new(&error).into()
+    async fn call<Q, A>(
+        &self,
+        purpose: Purpose,
+        deadline: Duration,
+        message: Q,
+        method: impl Method<Q, A>,
+    ) -> Result<A, Unreachable<TypeConfig>> {
+        let (channels, address) = (self.channels()?, self.address());
+        let call = channels.call((self.target, &address), purpose, deadline, message, method);
+        // Whatever the reason, openraft waits a little and tries again.
+        call.await.map_err(|error| Unreachable::new(&error))
+    }
 }
 
 fn unreadable(status: Status) -> RPCError<TypeConfig> {
@@ -103,17 +110,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
             _ => option.hard_ttl().max(ENTRIES_TIMEOUT),
         };
         let message = convert::append_message(&request);
-        let answer = self
-            .channels()?
-            .call(
-                (self.target, &self.address()),
-                self.purpose,
-                deadline,
-                message,
-                |mut client, request| async move { client.append_entries(request).await },
-            )
-            .await;
-        convert::append_response(answer.map_err(unreachable)?).map_err(unreadable)
+        let answer = self.call(self.purpose, deadline, message, PeerClient::append_entries);
+        convert::append_response(answer.await?).map_err(unreadable)
     }
 
     async fn vote(
@@ -121,18 +119,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let message = convert::vote_message(&request);
-        let answer = self
-            .channels()?
-            .call(
-                (self.target, &self.address()),
-                Purpose::Control,
-                option.hard_ttl(),
-                message,
-                |mut client, request| async move { client.vote(request).await },
-            )
-            .await;
-        convert::vote_response(&answer.map_err(unreachable)?).map_err(unreadable)
+        let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
+        let answer = self.call(Purpose::Control, ttl, message, PeerClient::vote);
+        convert::vote_response(&answer.await?).map_err(unreadable)
     }
 
     // openraft's default would grant the vote in the peer's name.
@@ -141,18 +130,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let message = convert::vote_message(&request);
-        let answer = self
-            .channels()?
-            .call(
-                (self.target, &self.address()),
-                Purpose::Control,
-                option.hard_ttl(),
-                message,
-                |mut client, request| async move { client.pre_vote(request).await },
-            )
-            .await;
-        convert::vote_response(&answer.map_err(unreachable)?).map_err(unreadable)
+        let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
+        let answer = self.call(Purpose::Control, ttl, message, PeerClient::pre_vote);
+        convert::vote_response(&answer.await?).map_err(unreadable)
     }
 
     async fn full_snapshot(
@@ -190,18 +170,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let message = convert::transfer_message(&request);
-        let answer = self
-            .channels()?
-            .call(
-                (self.target, &self.address()),
-                Purpose::Control,
-                option.hard_ttl(),
-                message,
-                |mut client, request| async move { client.transfer_leader(request).await },
-            )
-            .await;
-        match answer.map_err(unreachable)?.result {
+        let (ttl, message) = (option.hard_ttl(), convert::transfer_message(&request));
+        let answer = self.call(Purpose::Control, ttl, message, PeerClient::transfer_leader);
+        match answer.await?.result {
             Some(peer::transfer_leader_response::Result::Accepted(_)) => Ok(Ok(())),
             // Not as a refusal: openraft would want the peer's vote and log with it.
             Some(peer::transfer_leader_response::Result::Refused(reason)) => {

@@ -308,7 +308,7 @@ mod tests {
 
     use super::*;
 
-    type Zone = Arc<Mutex<Vec<(&'static str, RecordType, RData)>>>;
+    type Zone = Arc<Mutex<Vec<(&'static str, RData)>>>;
 
     /// A name server of one zone, on loopback.
     async fn name_server(zone: Zone) -> SocketAddr {
@@ -324,18 +324,17 @@ mod tests {
                 let mut answer =
                     Message::new(question.metadata.id, MessageType::Response, OpCode::Query);
                 answer.add_query(query.clone());
-                let exists = |(name, _, _): &(&str, RecordType, RData)| {
-                    query.name == Name::from_ascii(name).unwrap()
-                };
+                let exists =
+                    |(name, _): &(&str, RData)| query.name == Name::from_ascii(name).unwrap();
                 if !zone.lock().iter().any(exists) {
                     answer.metadata.response_code = ResponseCode::NXDomain;
                     let apex = Name::from_ascii("pool.example.").unwrap();
                     let soa = SOA::new(apex.clone(), apex.clone(), 1, 1, 1, 1, 86_400);
                     answer.add_authority(Record::from_rdata(apex, 86_400, RData::SOA(soa)));
                 }
-                for (name, kind, data) in zone.lock().iter() {
+                for (name, data) in zone.lock().iter() {
                     let name = Name::from_ascii(name).unwrap();
-                    if name == query.name && *kind == query.query_type {
+                    if name == query.name && data.record_type() == query.query_type {
                         // A time to live that nobody could wait for.
                         answer.add_answer(Record::from_rdata(name, 86_400, data.clone()));
                     }
@@ -412,14 +411,9 @@ mod tests {
         zone.lock().extend([
             (
                 "_raftpool._tcp.node-2.pool.example.",
-                RecordType::SRV,
                 RData::SRV(SRV::new(1, 1, address.port(), target)),
             ),
-            (
-                "host.pool.example.",
-                RecordType::A,
-                RData::A(A(Ipv4Addr::LOCALHOST)),
-            ),
+            ("host.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST))),
         ]);
         let (who, _) = greeting_of(&dialer, "_raftpool._tcp.node-2.pool.example").await;
         assert_eq!(who, 7);
@@ -434,11 +428,7 @@ mod tests {
         let dialer = dialer(name_server(zone.clone()).await, None);
         let before = listener([127, 0, 0, 1], 1).await;
         let point_to = |ip: [u8; 4]| {
-            *zone.lock() = vec![(
-                "node-2.pool.example.",
-                RecordType::A,
-                RData::A(A(Ipv4Addr::from(ip))),
-            )];
+            *zone.lock() = vec![("node-2.pool.example.", RData::A(A(Ipv4Addr::from(ip))))];
         };
         point_to([127, 0, 0, 1]);
         let name = format!("node-2.pool.example:{}", before.port());
@@ -464,11 +454,7 @@ mod tests {
         let address = listener([127, 0, 0, 1], 4).await;
         let name = format!("node-4.pool.example:{}", address.port());
         dialer.dial(&name).await.unwrap_err();
-        *zone.lock() = vec![(
-            "node-4.pool.example.",
-            RecordType::A,
-            RData::A(A(Ipv4Addr::LOCALHOST)),
-        )];
+        *zone.lock() = vec![("node-4.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST)))];
         // The zone lets others remember for a day that there is no such name.
         later(BELIEVED_FOR).await;
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
@@ -480,11 +466,7 @@ mod tests {
         let dialer = dialer(name_server(zone.clone()).await, None);
         let address = listener([127, 0, 0, 1], 4).await;
         let name = format!("node-4.pool.example:{}", address.port());
-        *zone.lock() = vec![(
-            "node-4.pool.example.",
-            RecordType::A,
-            RData::A(A(Ipv4Addr::LOCALHOST)),
-        )];
+        *zone.lock() = vec![("node-4.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST)))];
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
         zone.lock().clear();
         later(BELIEVED_FOR).await;

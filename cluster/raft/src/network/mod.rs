@@ -27,12 +27,8 @@ mod outcome;
 #[cfg(test)]
 mod tests;
 
-#[cfg(test)]
-#[path = "tests/outsiders.rs"]
-mod outsiders;
-
 pub use channels::AskError;
-pub(crate) use channels::{Channels, Purpose};
+pub(crate) use channels::{Channels, Method, Purpose};
 pub(crate) use client::Network;
 pub(crate) use convert::{checkpoint_messages, checkpoints_of, member_message, member_of};
 pub(crate) use dial::Dialer;
@@ -40,6 +36,7 @@ pub use dial::{InvalidAddress, PeerAddress, UnknownPeer, look_up_peer};
 pub(crate) use envelope::ANYBODY;
 pub(crate) use listener::{Listener, bind};
 pub(crate) use outcome::outcome_message;
+pub(crate) use peer::peer_client::PeerClient;
 pub(crate) use service::Service;
 
 /// The generated messages and service; see `peer.proto` for each field.

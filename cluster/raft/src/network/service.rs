@@ -2,27 +2,24 @@
 
 use std::sync::Arc;
 
-use openraft::errors::{Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
 use openraft::storage::Snapshot;
-use raftpool_store::{TypeConfig, Vote};
+use raftpool_store::Vote;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
+use super::channels::Answer;
 use super::envelope::Caller;
 use super::gate::Gate;
 use super::listener::Guest;
 use super::peer::peer_server::Peer;
 use super::{convert, peer, snapshot};
 use crate::leader::{ChangeError, Route};
-use crate::membership::Change;
 use crate::node::RaftNode;
 
 /// A node as its peers see it.
 pub(crate) struct Service {
     gate: Gate,
 }
-
-type Answer<T> = Result<Response<T>, Status>;
 
 impl Service {
     pub(crate) fn new(node: &Arc<RaftNode>) -> Self {
@@ -83,7 +80,7 @@ impl Peer for Service {
             snapshot: Arc::new(files),
         };
         let installed = node.raft.install_full_snapshot(vote, snapshot).await;
-        let response = installed.map_err(ended)?;
+        let response = installed.map_err(stopped)?;
         tracing::info!(index, size_bytes, "a snapshot was received");
         Ok(Response::new(peer::InstallSnapshotResponse {
             vote: convert::vote_bytes(&response.vote),
@@ -98,7 +95,7 @@ impl Peer for Service {
         let request = convert::transfer_request(request.get_ref())?;
         check_owner(request.from_leader(), caller)?;
         let taken = node.raft.handle_transfer_leader(request).await;
-        let result = match taken.map_err(ended)? {
+        let result = match taken.map_err(stopped)? {
             Ok(()) => peer::transfer_leader_response::Result::Accepted(true),
             Err(error) => peer::transfer_leader_response::Result::Refused(error.to_string()),
         };
@@ -174,8 +171,9 @@ impl Peer for Service {
         use peer::change_members_response::Result as Changed;
         let served = self.gate.serve_member(&request, request.get_ref().origin)?;
         let request = request.into_inner();
-        let change = request.change.and_then(Change::of_message);
-        let change = change.ok_or_else(|| Status::invalid_argument("no known change"))?;
+        let Some(change) = request.change else {
+            return Err(Status::invalid_argument("no known change"));
+        };
         let changed = match served {
             Ok((node, caller)) => {
                 let route = Route::of_peer(request.hops, request.origin, caller.node_id);
@@ -240,10 +238,6 @@ pub(super) fn check_owner(vote: &Vote, caller: Caller) -> Result<(), Status> {
     )))
 }
 
-fn stopped(error: RaftError<TypeConfig>) -> Status {
-    Status::unavailable(format!("the node has stopped: {error}"))
-}
-
-fn ended(error: Fatal<TypeConfig>) -> Status {
+fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(format!("the node has stopped: {error}"))
 }

@@ -1,11 +1,10 @@
-use std::net::SocketAddr;
-use std::path::PathBuf;
+mod outsiders;
+mod scene;
+
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use openraft::raft::VoteRequest;
 use raftpool_store::{Checkpoint, Vote};
-use tempfile::TempDir;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -16,150 +15,62 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Request};
 
-use super::channels::{AskError, Channels, Purpose};
-use super::dial::Dialer;
+use self::scene::{DEADLINE, Holder, Scene, now_ms, until};
 use super::envelope::Caller;
-use super::{ANYBODY, convert, envelope, peer, service};
-use crate::certificates::{CertificateStore, PeerName, Shown};
-use crate::{CertificateAuthority, Identity, PeerSettings, RaftNode, RaftNodeConfig};
-
-const CLUSTER: [u8; 16] = [0xc1; 16];
-const DEADLINE: Duration = Duration::from_secs(10);
-
-/// Node 1, and whoever wants to speak to it.
-struct Place {
-    root: TempDir,
-    authority: CertificateAuthority,
-    node: Arc<RaftNode>,
-    address: String,
-}
-
-fn now_ms() -> u64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    now.as_millis() as u64
-}
-
-fn authority(path: PathBuf, cluster_id: [u8; 16]) -> CertificateAuthority {
-    CertificateAuthority::create(&path, cluster_id, now_ms()).unwrap()
-}
-
-impl Place {
-    async fn new() -> Self {
-        let root = tempfile::tempdir().unwrap();
-        let authority = authority(root.path().join("ca"), CLUSTER);
-        let certificates = root.path().join("certificates");
-        authority.issue(&certificates, 1, &[], now_ms()).unwrap();
-        let identity = Identity {
-            cluster_id: CLUSTER,
-            node_id: 1,
-        };
-        let data = root.path().join("data");
-        let mut config = RaftNodeConfig::new(data, identity, Arc::new(|_: &str| {}));
-        config.peers = Some(PeerSettings {
-            listen: SocketAddr::from(([127, 0, 0, 1], 0)),
-            address: "localhost:0".to_owned(),
-            certificates,
-            seeds: Vec::new(),
-            authority: None,
-            connect_from: None,
-        });
-        let node = RaftNode::start(config).await.unwrap();
-        node.found_cluster().await.unwrap();
-        Self {
-            address: node.peer_address().unwrap().to_string(),
-            root,
-            authority,
-            node,
-        }
-    }
-
-    /// The way of a node with a certificate of an authority.
-    fn channels(&self, authority: &CertificateAuthority, node_id: u64) -> Channels {
-        let cluster_id = authority.cluster_id();
-        let name = format!("peer-{node_id}-{}", hex::encode(cluster_id));
-        let directory = self.root.path().join(name);
-        authority.issue(&directory, node_id, &[], now_ms()).unwrap();
-        let identity = Identity {
-            cluster_id,
-            node_id,
-        };
-        let certificates = CertificateStore::open(&directory, identity).unwrap();
-        let dialer = Dialer::new(None).unwrap();
-        Channels::new(identity, 0, Arc::new(certificates), Arc::default(), dialer)
-    }
-
-    async fn status(&self, channels: &Channels, target: u64) -> Result<u64, AskError> {
-        let status = channels
-            .call(
-                (target, &self.address),
-                Purpose::Control,
-                DEADLINE,
-                peer::StatusRequest {},
-                |mut client, request| async move { client.status(request).await },
-            )
-            .await;
-        status.map(|status| status.node_id)
-    }
-}
+use super::{ANYBODY, AskError, PeerClient, Purpose, convert, envelope, peer, service};
+use crate::Identity;
+use crate::certificates::{PeerName, Shown};
+use crate::testing::{CLUSTER, assert_says, identity};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_with_a_certificate_of_the_cluster_is_answered() {
-    let place = Place::new().await;
-    let channels = place.channels(&place.authority, 2);
-    assert_eq!(place.status(&channels, 1).await, Ok(1));
-    place.node.shutdown().await;
-    let gone = place.status(&channels, 1).await.unwrap_err();
+    let scene = Scene::of_one().await;
+    let two = scene.holder(2);
+    let one = scene.peer(1);
+    assert_eq!(two.status(&one).await, Ok(1));
+    scene.shutdown().await;
+    let gone = two.status(&one).await.unwrap_err();
     assert!(matches!(gone, AskError::NoAnswer(_)), "{gone}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_knows_only_the_address_may_ask_for_the_status_and_nothing_else() {
-    let place = Place::new().await;
-    let channels = place.channels(&place.authority, 2);
-    assert_eq!(place.status(&channels, ANYBODY).await, Ok(1));
-    let other = authority(place.root.path().join("other"), CLUSTER);
-    let strange = place.status(&place.channels(&other, 2), ANYBODY).await;
+    let scene = Scene::of_one().await;
+    let two = scene.holder(2);
+    let anybody = (ANYBODY, scene.address(1));
+    assert_eq!(two.status(&anybody).await, Ok(1));
+    let other = scene.authority("other");
+    let strange = scene.holder_of(&other, 2).status(&anybody).await;
     assert!(
         strange.is_err(),
         "an authority of somebody else proves nothing"
     );
-    let admitted = channels
-        .call(
-            (ANYBODY, &place.address),
-            Purpose::Control,
-            DEADLINE,
-            peer::AdmitRequest {},
-            |mut client, request| async move { client.admit(request).await },
-        )
-        .await;
-    let refused = admitted.unwrap_err().to_string();
-    assert!(refused.contains("may only ask for the status"), "{refused}");
-    place.node.shutdown().await;
+    let admitted = two.call(&anybody, peer::AdmitRequest {}, PeerClient::admit);
+    assert_says(admitted.await.unwrap_err(), "may only ask for the status");
+    scene.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn other_authority_and_other_target_are_refused_by_the_caller() {
-    let place = Place::new().await;
-    let other = authority(place.root.path().join("other"), CLUSTER);
-    let strange = place.status(&place.channels(&other, 2), 1).await;
-    let strange = strange.unwrap_err().to_string();
-    assert!(strange.contains("certificate"), "{strange}");
+    let scene = Scene::of_one().await;
+    let other = scene.authority("other");
+    let strange = scene.holder_of(&other, 2).status(&scene.peer(1)).await;
+    let strange = strange.unwrap_err();
+    assert_says(strange, "certificate");
     // The address of node 3 leads to node 1.
-    let channels = place.channels(&place.authority, 2);
-    let wrong = place.status(&channels, 3).await.unwrap_err().to_string();
-    assert!(
-        wrong.contains("node-3.") && wrong.contains("node-1."),
-        "{wrong}"
-    );
-    place.node.shutdown().await;
+    let two = scene.holder(2);
+    let wrong = two.status(&(3, scene.address(1))).await.unwrap_err();
+    assert_says(&wrong, "node-3.");
+    assert_says(&wrong, "node-1.");
+    scene.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
-    let place = Place::new().await;
-    let trusted = std::fs::read(place.root.path().join("certificates/ca.pem")).unwrap();
-    let strangers = place.root.path().join("strangers");
-    let other = authority(place.root.path().join("other"), CLUSTER);
+    let scene = Scene::of_one().await;
+    let trusted = std::fs::read(scene.certificates(1).join("ca.pem")).unwrap();
+    let strangers = scene.root.path().join("strangers");
+    let other = scene.authority("other");
     other.issue(&strangers, 2, &[], now_ms()).unwrap();
     for is_shown in [true, false] {
         let mut roots = RootCertStore::empty();
@@ -179,7 +90,7 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
             }
             false => builder.with_no_client_auth(),
         };
-        let socket = TcpStream::connect(&place.address).await.unwrap();
+        let socket = TcpStream::connect(scene.address(1)).await.unwrap();
         let name = PeerName {
             cluster_id: CLUSTER,
             node_id: 1,
@@ -198,25 +109,17 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
         };
         assert!(expected.iter().any(|text| error.contains(text)), "{error}");
     }
-    place.node.shutdown().await;
+    scene.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_speaks_for_another_node() {
-    let place = Place::new().await;
-    let channels = place.channels(&place.authority, 2);
-    let vote = |candidate| {
-        let request = VoteRequest::new(Vote::new(99, candidate), None);
-        channels.call(
-            (1, &place.address),
-            Purpose::Control,
-            DEADLINE,
-            convert::vote_message(&request),
-            |mut client, request| async move { client.vote(request).await },
-        )
-    };
-    let unknown = vote(2).await.unwrap_err().to_string();
-    assert!(unknown.contains("node 1 does not know node 2"), "{unknown}");
+    let scene = Scene::of_one().await;
+    let two = scene.holder(2);
+    let one = scene.peer(1);
+    let vote = convert::vote_message(&VoteRequest::new(Vote::new(99, 2), None));
+    let unknown = two.call(&one, vote, PeerClient::vote).await.unwrap_err();
+    assert_says(unknown, "node 1 does not know node 2");
     let caller = Caller {
         node_id: 2,
         knows_callee: true,
@@ -228,62 +131,45 @@ async fn nobody_speaks_for_another_node() {
     assert!(stolen.contains("node 2 speaks for node 3"), "{stolen}");
 
     // One that is no member takes part in no decision, though its certificate is good.
-    let proposed = channels
-        .call(
-            (1, &place.address),
-            Purpose::Forward,
-            DEADLINE,
-            peer::ProposeRequest::default(),
-            |mut client, request| async move { client.propose(request).await },
-        )
-        .await;
-    let proposed = proposed.unwrap_err().to_string();
-    assert!(proposed.contains("node 2 is not a member"), "{proposed}");
-    place.node.shutdown().await;
+    let (to, message) = ((1, one.1.as_str()), peer::ProposeRequest::default());
+    let Holder(channels) = two;
+    let proposed = channels.call(to, Purpose::Forward, DEADLINE, message, PeerClient::propose);
+    let proposed = proposed.await.unwrap_err();
+    assert_says(proposed, "node 2 is not a member");
+    scene.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn certificates_are_taken_up_while_the_node_runs() {
-    let place = Place::new().await;
-    let early = place.channels(&place.authority, 2);
-    assert_eq!(place.status(&early, 1).await, Ok(1));
-    let before = place.node.status().peer.unwrap();
+    let scene = Scene::of_one().await;
+    let early = scene.holder(2);
+    assert_eq!(early.status(&scene.peer(1)).await, Ok(1));
+    let side = || scene.nodes[&1].status().peer.unwrap();
+    let before = side();
     // All new, authority included.
-    let next = authority(place.root.path().join("next"), CLUSTER);
-    let certificates = place.root.path().join("certificates");
+    let next = scene.authority("next");
+    let certificates = scene.certificates(1);
     next.issue(&certificates, 1, &[], now_ms() + 1_800_000)
         .unwrap();
-    let followed = async {
-        while place.node.status().peer.unwrap().certificate_generation == 1 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(DEADLINE, followed).await.unwrap();
-    let after = place.node.status().peer.unwrap();
+    until("they are used", async || side().certificate_generation != 1).await;
+    let after = side();
     let longer_ms = after.certificate_expires_at_ms - before.certificate_expires_at_ms;
     assert!((1_799_000..1_900_000).contains(&longer_ms), "{longer_ms}");
 
-    assert_eq!(place.status(&place.channels(&next, 3), 1).await, Ok(1));
-    let late = place.channels(&place.authority, 4);
-    let late = place.status(&late, 1).await.unwrap_err().to_string();
-    assert!(late.contains("certificate"), "{late}");
-    let kept = place.status(&early, 1).await;
+    let new = scene.holder_of(&next, 3);
+    assert_eq!(new.status(&scene.peer(1)).await, Ok(1));
+    let late = scene.holder(4);
+    let late = late.status(&scene.peer(1)).await.unwrap_err();
+    assert_says(late, "certificate");
+    let kept = early.status(&scene.peer(1)).await;
     assert_eq!(kept, Ok(1), "connections go on with what they began with");
-    place.node.shutdown().await;
+    scene.shutdown().await;
 }
 
 #[test]
 fn calls_that_do_not_fit_are_refused_in_one_clear_line() {
-    let (me, other) = (
-        Identity {
-            cluster_id: CLUSTER,
-            node_id: 1,
-        },
-        Identity {
-            cluster_id: [0xc2; 16],
-            node_id: 1,
-        },
-    );
+    let (me, mut other) = (identity(1), identity(1));
+    other.cluster_id = [0xc2; 16];
     let shown = |cluster_id| Shown {
         name: PeerName {
             cluster_id,

@@ -3,18 +3,13 @@ use std::path::Path;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{change_settings, credit_shares, sample_settings, sample_share};
 use raftpool_ledger::{Outcome, compose};
-use raftpool_store::Identity;
 
 use super::*;
-use crate::RaftNodeConfig;
 use crate::network::peer::outcome::Kind;
+use crate::testing;
 
 async fn start(directory: &Path) -> Arc<RaftNode> {
-    let identity = Identity {
-        cluster_id: [0xc1; 16],
-        node_id: 1,
-    };
-    let config = RaftNodeConfig::new(directory, identity, Arc::new(|_: &str| {}));
+    let config = testing::config(directory, 1);
     RaftNode::start(config).await.unwrap()
 }
 

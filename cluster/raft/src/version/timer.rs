@@ -3,8 +3,9 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 
+use crate::monitor::every;
 use crate::node::RaftNode;
 
 /// Between two rounds of asking, at most.
@@ -14,17 +15,13 @@ const ASK_INTERVAL_MAX: Duration = Duration::from_secs(10);
 /// that it knows the newest version; it begins anew after a round in which one did not.
 pub(crate) async fn finalize_in_time(node: Weak<RaftNode>, after: Duration) {
     let interval = (after / 8).clamp(Duration::from_millis(50), ASK_INTERVAL_MAX);
-    let mut ticks = tokio::time::interval(interval);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut ticks = every(interval);
     let mut known_since: Option<Instant> = None;
     loop {
         ticks.tick().await;
-        let Some(node) = node.upgrade() else {
+        let Some(node) = node.upgrade().filter(|node| node.stopped().is_none()) else {
             return;
         };
-        if node.stopped().is_some() {
-            return;
-        }
         if !is_known_by_all(&node).await {
             known_since = None;
             continue;

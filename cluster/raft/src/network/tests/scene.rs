@@ -1,0 +1,151 @@
+//! Nodes on loopback, and whoever wants to speak to them.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+use raftpool_ledger::testing::{change_settings, sample_settings};
+use raftpool_ledger::{Cluster, compose};
+use tempfile::TempDir;
+
+use crate::certificates::CertificateStore;
+use crate::network::{AskError, Channels, Dialer, Method, PeerClient, Purpose, peer};
+use crate::testing::{CLUSTER, config, identity};
+use crate::{CertificateAuthority, PeerSettings, RaftNode};
+
+pub const DEADLINE: Duration = Duration::from_secs(30);
+
+/// Whom a call is for, and where it goes.
+pub type Peer = (u64, String);
+
+pub struct Scene {
+    pub root: TempDir,
+    pub authority: CertificateAuthority,
+    pub nodes: BTreeMap<u64, Arc<RaftNode>>,
+}
+
+pub fn now_ms() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
+}
+
+pub async fn until(what: &str, condition: impl AsyncFn() -> bool) {
+    let polled = async {
+        while !condition().await {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    let ended = tokio::time::timeout(DEADLINE, polled).await;
+    ended.unwrap_or_else(|_| panic!("never: {what}"));
+}
+
+impl Scene {
+    /// Node 1 has founded the cluster.
+    pub async fn of_one() -> Self {
+        let root = tempfile::tempdir().unwrap();
+        let authority = CertificateAuthority::create(&root.path().join("ca"), CLUSTER, now_ms());
+        let mut scene = Self {
+            authority: authority.unwrap(),
+            root,
+            nodes: BTreeMap::new(),
+        };
+        scene.start(1, Vec::new()).await;
+        scene.nodes[&1].found_cluster().await.unwrap();
+        scene
+    }
+
+    /// Nodes 1 to 3 vote.
+    pub async fn of_three() -> Self {
+        let mut scene = Self::of_one().await;
+        let one = scene.nodes[&1].clone();
+        let founded = compose("test", 1, change_settings(sample_settings()));
+        one.propose(founded).await.unwrap();
+        for id in [2, 3] {
+            scene.start(id, Vec::new()).await;
+            one.add_learner(id, &scene.address(id)).await.unwrap();
+        }
+        let is_promoted = async || one.promote(&[2, 3], false).await.is_ok();
+        until("all vote", is_promoted).await;
+        scene
+    }
+
+    /// Another authority under the cluster's name.
+    pub fn authority(&self, name: &str) -> CertificateAuthority {
+        CertificateAuthority::create(&self.root.path().join(name), CLUSTER, now_ms()).unwrap()
+    }
+
+    pub fn certificates(&self, id: u64) -> PathBuf {
+        let directory = self.root.path().join(format!("certificates-{id}"));
+        if !directory.exists() {
+            self.authority.issue(&directory, id, &[], now_ms()).unwrap();
+        }
+        directory
+    }
+
+    pub async fn start(&mut self, id: u64, seeds: Vec<String>) {
+        let mut config = config(self.root.path().join(format!("node-{id}")), id);
+        config.peers = Some(PeerSettings {
+            listen: SocketAddr::from(([127, 0, 0, 1], 0)),
+            address: "127.0.0.1:0".to_owned(),
+            certificates: self.certificates(id),
+            seeds,
+            authority: None,
+            connect_from: None,
+        });
+        let node = RaftNode::start(config).await.unwrap();
+        self.nodes.insert(id, node);
+    }
+
+    pub async fn shutdown(&self) {
+        for node in self.nodes.values() {
+            node.shutdown().await;
+        }
+    }
+
+    pub fn address(&self, id: u64) -> String {
+        self.nodes[&id].peer_address().unwrap().to_string()
+    }
+
+    pub fn peer(&self, id: u64) -> Peer {
+        (id, self.address(id))
+    }
+
+    pub fn holder(&self, id: u64) -> Holder {
+        Holder::new(&self.certificates(id), id)
+    }
+
+    pub fn holder_of(&self, authority: &CertificateAuthority, id: u64) -> Holder {
+        let directory = self.root.path().join(format!("stranger-{id}"));
+        authority.issue(&directory, id, &[], now_ms()).unwrap();
+        Holder::new(&directory, id)
+    }
+}
+
+/// Whoever has a node's certificate.
+pub struct Holder(pub Channels);
+
+impl Holder {
+    fn new(directory: &Path, id: u64) -> Self {
+        let store = Arc::new(CertificateStore::open(directory, identity(id)).unwrap());
+        let (roster, dialer) = (Arc::default(), Dialer::new(None).unwrap());
+        Self(Channels::new(identity(id), 7, store, roster, dialer))
+    }
+
+    pub async fn call<Q, A>(
+        &self,
+        (id, address): &Peer,
+        message: Q,
+        method: impl Method<Q, A>,
+    ) -> Result<A, AskError> {
+        self.0
+            .call((*id, address), Purpose::Control, DEADLINE, message, method)
+            .await
+    }
+
+    /// Which node answers.
+    pub async fn status(&self, peer: &Peer) -> Result<u64, AskError> {
+        let status = self.call(peer, peer::StatusRequest {}, PeerClient::status);
+        Ok(status.await?.node_id)
+    }
+}

@@ -1,0 +1,26 @@
+//! What the tests beside the code share.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::{Identity, RaftNodeConfig};
+
+pub(crate) const CLUSTER: [u8; 16] = [0xc1; 16];
+
+pub(crate) fn identity(node_id: u64) -> Identity {
+    Identity {
+        cluster_id: CLUSTER,
+        node_id,
+    }
+}
+
+/// A node with the usual limits, whose stop is nobody's concern.
+pub(crate) fn config(directory: impl Into<PathBuf>, node_id: u64) -> RaftNodeConfig {
+    RaftNodeConfig::new(directory, identity(node_id), Arc::new(|_| {}))
+}
+
+#[track_caller]
+pub(crate) fn assert_says(error: impl ToString, part: &str) {
+    let text = error.to_string();
+    assert!(text.contains(part), "`{part}` is not in: {text}");
+}
