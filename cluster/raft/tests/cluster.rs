@@ -9,23 +9,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use common::cluster::{Nodes, insist, wait_until};
-use common::{batch, credit, credited, summary};
+use common::cluster::*;
+use common::*;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Outcome};
-use raftpool_raft::{ChangeError, LogPolicy, RaftNode, RaftNodeConfig, Role};
+use raftpool_ledger::{Clock, Cluster};
+use raftpool_raft::{RaftNode, Role};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads() {
     let nodes = Nodes::form(&[1, 2, 3]).await;
     for (sequence, node) in (1..).zip(nodes.all()) {
         let committed = credit(node, sequence).await.unwrap();
-        assert!(matches!(
-            committed.outcome,
-            Outcome::SharesCredited { credited: 1, .. }
-        ));
+        assert_one_credited(&committed);
         // It is applied on the node that proposed it.
         assert_eq!(credited(node, sequence), 1);
     }
@@ -50,9 +47,7 @@ async fn batch_repeated_through_other_nodes_is_credited_once() {
     let nodes = Nodes::form(&[1, 2, 3]).await;
     for node in nodes.all() {
         for _ in 0..3 {
-            let outcome = credit(node, 1).await.unwrap().outcome;
-            let is_told = matches!(outcome, Outcome::SharesCredited { credited: 1, .. });
-            assert!(is_told, "{outcome:?}");
+            assert_one_credited(&credit(node, 1).await.unwrap());
         }
     }
     for node in nodes.all() {
@@ -76,6 +71,10 @@ async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u6
     (acknowledged, gap)
 }
 
+async fn wait_shares(node: &RaftNode, count: u64) {
+    wait_until("shares are credited", async || summary(node).1 >= count).await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
@@ -89,14 +88,10 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
         .map(|(id, first)| tokio::spawn(load(nodes.get(*id), first, stop.clone())))
         .collect();
     let witness = nodes.get(survivors[0]);
-    let has = |count| {
-        let witness = witness.clone();
-        async move || summary(&witness).1 >= count
-    };
-    wait_until("shares are credited", has(20)).await;
+    wait_shares(&witness, 20).await;
     nodes.stop(leader).await;
     let before = summary(&witness).1;
-    wait_until("shares are credited again", has(before + 20)).await;
+    wait_shares(&witness, before + 20).await;
     stop.store(true, Ordering::Relaxed);
     let mut gaps = Vec::new();
     for load in loads {
@@ -127,7 +122,7 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     let stop = Arc::new(AtomicBool::new(false));
     let load = tokio::spawn(load(nodes.get(follower), 1, stop.clone()));
     let witness = nodes.get(follower);
-    wait_until("shares are credited", async || summary(&witness).1 >= 10).await;
+    wait_shares(&witness, 10).await;
     // Through a node that does not lead.
     let started = Instant::now();
     nodes.get(follower).transfer(follower).await.unwrap();
@@ -135,10 +130,7 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     assert_eq!(nodes.leader().await, follower);
     nodes.get(leader).transfer(follower).await.unwrap();
     let before = summary(&witness).1;
-    wait_until("shares are credited again", async || {
-        summary(&witness).1 >= before + 10
-    })
-    .await;
+    wait_shares(&witness, before + 10).await;
     stop.store(true, Ordering::Relaxed);
     let (acknowledged, gap) = load.await.unwrap();
     let gap_ms = gap.as_millis();
@@ -157,23 +149,12 @@ async fn follower_that_was_away_catches_up_by_the_log() {
     let away = nodes.follower().await;
     nodes.stop(away).await;
     let leader = nodes.get(nodes.leader().await);
-    for sequence in 1..=50 {
-        credit(&leader, sequence).await.unwrap();
-    }
+    credit_up_to(&leader, 50).await;
     let node = nodes.start(away).await;
     assert!(node.wait_until_current(Duration::from_secs(30)).await);
     nodes.assert_alike().await;
     assert_eq!(credited(&node, 50), 1);
     assert_eq!(node.status().snapshot_index, None);
-}
-
-fn short_log(config: &mut RaftNodeConfig) {
-    config.log_policy = LogPolicy {
-        snapshot_entries: 20,
-        snapshot_bytes: u64::MAX,
-        entries_kept: 5,
-        check_interval: Duration::from_millis(5),
-    };
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -182,22 +163,14 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
     let away = nodes.follower().await;
     nodes.stop(away).await;
     let leader = nodes.get(nodes.leader().await);
-    for sequence in 1..=200 {
-        credit(&leader, sequence).await.unwrap();
-    }
-    wait_until("the log is purged", async || {
-        leader.status().purged_index > Some(150)
-    })
-    .await;
+    credit_up_to(&leader, 200).await;
+    wait_purged(&leader, 150).await;
     let started = Instant::now();
     let new = nodes.start(4).await;
     assert_eq!(new.status().role, Role::Learner);
     assert!(!new.status().joined);
     nodes.add(&leader, 4).await;
-    wait_until("the new node has caught up", async || {
-        credited(&new, 200) == 1
-    })
-    .await;
+    wait_credited(&new, 200).await;
     println!(
         "caught up by a snapshot in {} ms",
         started.elapsed().as_millis()
@@ -212,10 +185,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
     credit(&new, 201).await.unwrap();
 
     let back = nodes.start(away).await;
-    wait_until("the returned node has caught up", async || {
-        credited(&back, 201) == 1
-    })
-    .await;
+    wait_credited(&back, 201).await;
     nodes.assert_alike().await;
     // What was received is installed, and gone from where it was received.
     for id in [4, away] {
@@ -272,20 +242,11 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     nodes.assert_alike().await;
 }
 
-fn refused(result: Result<(), ChangeError>, expected: &str) {
-    match result {
-        Err(ChangeError::Refused(reason)) => {
-            assert!(reason.contains(expected), "{reason}");
-        }
-        other => panic!("{other:?} instead of a refusal with `{expected}`"),
-    }
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     let mut nodes = Nodes::new();
     let one = nodes.start(1).await;
-    common::found(&one).await;
+    found(&one).await;
     refused(one.remove(1, true).await, "only voter");
     refused(one.promote(&[2], false).await, "not a member");
     nodes.start(2).await;
@@ -361,12 +322,8 @@ async fn node_that_was_removed_stops_and_says_so() {
     }
     let late = nodes.start(absent).await;
     for (id, node) in [(voter, nodes.get(voter)), (absent, late)] {
-        wait_until("the node stops", async || node.status().stopped.is_some()).await;
-        let reason = node.status().stopped.unwrap();
-        assert!(
-            reason.contains(&format!("node {id} was removed")),
-            "{reason}"
-        );
+        let reason = wait_stopped(&node).await;
+        assert_says(reason, &format!("node {id} was removed"));
     }
     credit(&nodes.get(leader), 1).await.unwrap();
     assert_eq!(nodes.get(leader).status().stopped, None);
@@ -399,9 +356,7 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let empty = nodes.start(lost).await;
     let through = nodes.get(1);
-    for sequence in 1..=10 {
-        credit(&through, sequence).await.unwrap();
-    }
+    credit_up_to(&through, 10).await;
     assert_eq!(empty.status().last_log_index, None);
     assert!(!empty.status().joined);
     let again = through.add_learner(lost, &nodes.address(lost)).await;

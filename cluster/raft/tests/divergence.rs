@@ -8,13 +8,13 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use common::batch;
-use common::cluster::{Nodes, insist, wait_until};
+use common::cluster::*;
+use common::*;
 use futures_util::future::join_all;
 use raftpool_ledger::StateError;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::spoil;
-use raftpool_raft::{LogPolicy, RaftNode, RaftNodeConfig, Role};
+use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 use raftpool_store::Fault;
 
 /// Between two checkpoints, and after a cluster is formed.
@@ -52,11 +52,6 @@ async fn load(node: &RaftNode, sequences: RangeInclusive<u64>) {
         let commands: Vec<_> = some.iter().map(|sequence| batch(*sequence)).collect();
         join_all(commands.iter().map(|command| insist(node, command))).await;
     }
-}
-
-async fn wait_stopped(node: &RaftNode) -> String {
-    wait_until("the node stops", async || node.status().stopped.is_some()).await;
-    node.status().stopped.unwrap()
 }
 
 async fn wait_compared(node: &RaftNode, index: u64) {
@@ -110,19 +105,14 @@ async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
     }
 }
 
-fn short_log(config: &mut RaftNodeConfig) {
+fn sound_with_a_short_log(config: &mut RaftNodeConfig) {
     sound(config);
-    config.log_policy = LogPolicy {
-        snapshot_entries: 20,
-        snapshot_bytes: u64::MAX,
-        entries_kept: 5,
-        check_interval: Duration::from_millis(5),
-    };
+    short_log(config);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
-    let mut nodes = Nodes::form_with(&[1, 2, 3], short_log).await;
+    let mut nodes = Nodes::form_with(&[1, 2, 3], sound_with_a_short_log).await;
     let away = nodes.follower().await;
     let through = nodes.get(nodes.leader().await);
     load(&through, 1..=100).await;
@@ -131,10 +121,7 @@ async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
     }
     nodes.stop(away).await;
     load(&through, 101..=300).await;
-    wait_until("the log is purged", async || {
-        through.status().purged_index > Some(250)
-    })
-    .await;
+    wait_purged(&through, 250).await;
     wait_compared(&through, 256).await;
 
     let back = nodes.start(away).await;

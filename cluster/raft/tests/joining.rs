@@ -8,29 +8,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use common::cluster::{Nodes, wait_until};
-use common::credit;
+use common::cluster::*;
+use common::*;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_raft::{AskError, ChangeError, PeerService, RaftNodeError};
+use raftpool_raft::{AskError, PeerService, RaftNodeError};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_is_founded_once() {
     let mut nodes = Nodes::new();
     let one = nodes.start(1).await;
     one.found_cluster().await.unwrap();
-    common::found(&one).await;
+    found(&one).await;
     nodes.seeds = vec![nodes.address(1)];
     let two = nodes.start(2).await;
     assert!(!two.status().joined, "a new node founds nothing by itself");
-    match two.found_cluster().await {
-        Err(ChangeError::Refused(reason)) => {
-            assert!(
-                reason.contains("node 1") && reason.contains("cluster add"),
-                "{reason}"
-            );
-        }
-        other => panic!("{other:?} instead of a refusal"),
-    }
+    let founded = two.found_cluster().await;
+    refused(founded.clone(), "node 1");
+    refused(founded, "cluster add");
     nodes.add(&one, 2).await;
     wait_until("node 2 has joined", async || two.status().joined).await;
     two.found_cluster().await.unwrap();
@@ -46,21 +40,9 @@ async fn an_emptied_directory_does_not_start_under_its_old_id_and_names_the_comm
     nodes.stop(lost).await;
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
-    assert!(
-        matches!(
-            error,
-            RaftNodeError::IdInUse {
-                is_member: true,
-                ..
-            }
-        ),
-        "{error}"
-    );
-    let error = error.to_string();
-    assert!(
-        error.contains(&format!("raftpool cluster replace CONFIG {lost} 4 ADDRESS")),
-        "{error}"
-    );
+    assert_eq!(is_id_of_a_member(&error), Some(true), "{error}");
+    let command = format!("raftpool cluster replace CONFIG {lost} 4 ADDRESS");
+    assert_says(error, &command);
 
     // Replaced as the message says; then the old id is told apart as one that was removed.
     let through = nodes.get(1);
@@ -73,35 +55,19 @@ async fn an_emptied_directory_does_not_start_under_its_old_id_and_names_the_comm
     .await;
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
-    assert!(
-        matches!(
-            error,
-            RaftNodeError::IdInUse {
-                is_member: false,
-                ..
-            }
-        ),
-        "{error}"
-    );
+    assert_eq!(is_id_of_a_member(&error), Some(false), "{error}");
     nodes.assert_alike().await;
 }
 
-/// Swaps as soon as the new node has caught up.
+fn is_id_of_a_member(error: &RaftNodeError) -> Option<bool> {
+    match error {
+        RaftNodeError::IdInUse { is_member, .. } => Some(*is_member),
+        _ => None,
+    }
+}
+
 async fn swap(nodes: &Nodes, old: u64, new: u64) {
-    wait_until("the new node has the vote", async || {
-        match nodes.get(1).swap(old, new).await {
-            Ok(()) => true,
-            Err(error) => {
-                let error = error.to_string();
-                assert!(
-                    error.contains("behind") || error.contains("answer"),
-                    "{error}"
-                );
-                false
-            }
-        }
-    })
-    .await;
+    once_caught_up(async || nodes.get(1).swap(old, new).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -110,11 +76,7 @@ async fn a_leader_gives_its_place_to_a_new_node_in_one_step() {
     nodes.get(2).transfer(2).await.unwrap();
     nodes.start(4).await;
     nodes.add(&nodes.get(1), 4).await;
-    let refused = nodes.get(1).swap(2, 9).await;
-    assert!(
-        matches!(refused, Err(ChangeError::Refused(_))),
-        "{refused:?}"
-    );
+    refused(nodes.get(1).swap(2, 9).await, "node 9 is not a member");
     swap(&nodes, 2, 4).await;
     // Asked again, it is done already.
     nodes.get(1).swap(2, 4).await.unwrap();
@@ -147,10 +109,7 @@ async fn members_ask_each_other_and_nobody_else_may() {
     let (one, three) = (nodes.get(1), nodes.get(3));
     let question = || Bytes::from_static(b"how are you");
     let early = one.ask(3, question(), TIMEOUT).await.unwrap_err();
-    assert!(
-        early.to_string().contains("not finished starting"),
-        "{early}"
-    );
+    assert_says(early, "not finished starting");
     three.serve_peers(Arc::new(Echo));
     let answer = one.ask(3, question(), TIMEOUT).await.unwrap();
     assert_eq!(&answer[..], b"\x01how are you");

@@ -9,29 +9,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use common::{batch, command, config, credit, credited, found, start, summary};
+use common::cluster::{wait_purged, wait_stopped, wait_until};
+use common::*;
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use raftpool_ledger::cluster::{ClusterEvent, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, Outcome};
-use raftpool_raft::{Identity, LogPolicy, RaftNode, RaftNodeError, Role};
+use raftpool_raft::{LogPolicy, RaftNode, RaftNodeError, Role};
 use raftpool_store::Fault;
 
 const DEADLINE: Duration = Duration::from_secs(30);
-
-/// Polls until a condition holds.
-async fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let polled = async {
-        while !condition() {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
-    };
-    tokio::time::timeout(DEADLINE, polled)
-        .await
-        .unwrap_or_else(|_| panic!("never: {what}"));
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn proposed_command_is_applied_and_read_back() {
@@ -40,10 +29,7 @@ async fn proposed_command_is_applied_and_read_back() {
     assert!(node.leadership().is_leader());
     found(&node).await;
     let committed = credit(&node, 1).await.unwrap();
-    assert!(matches!(
-        committed.outcome,
-        Outcome::SharesCredited { credited: 1, .. }
-    ));
+    assert_one_credited(&committed);
     assert_eq!(committed.term, node.leadership().term);
     assert!(node.linearize().await.unwrap() >= committed.index);
     assert_eq!(credited(&node, 1), 1);
@@ -68,9 +54,7 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     found(&node).await;
-    for sequence in 1..=20 {
-        credit(&node, sequence).await.unwrap();
-    }
+    credit_up_to(&node, 20).await;
     let (before, term) = (summary(&node), node.leadership().term);
     node.shutdown().await;
     assert_eq!(node.status().role, Role::Stopped);
@@ -87,10 +71,7 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
         Outcome::AlreadyCredited
     );
     let next = credit(&restarted, 21).await.unwrap();
-    assert!(matches!(
-        next.outcome,
-        Outcome::SharesCredited { credited: 1, .. }
-    ));
+    assert_one_credited(&next);
     restarted.shutdown().await;
 }
 
@@ -99,9 +80,7 @@ async fn state_that_was_lost_is_replayed_from_the_log() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     found(&node).await;
-    for sequence in 1..=20 {
-        credit(&node, sequence).await.unwrap();
-    }
+    credit_up_to(&node, 20).await;
     let before = summary(&node);
     node.shutdown().await;
     // What a power cut may do to writes that were never synced.
@@ -127,13 +106,10 @@ async fn watcher_is_told_the_present_and_then_what_is_applied() {
     for sequence in 1..=30 {
         last = credit(&node, sequence).await.unwrap().index;
     }
+    let mut next = async || tokio::time::timeout(DEADLINE, events.next()).await.unwrap();
     let mut seen = present;
     while seen < last {
-        match tokio::time::timeout(DEADLINE, events.next())
-            .await
-            .unwrap()
-            .unwrap()
-        {
+        match next().await.unwrap() {
             ClusterEvent::Applied { index } => {
                 assert!(index > seen);
                 seen = index;
@@ -142,11 +118,7 @@ async fn watcher_is_told_the_present_and_then_what_is_applied() {
         }
     }
     node.shutdown().await;
-    while tokio::time::timeout(DEADLINE, events.next())
-        .await
-        .unwrap()
-        .is_some()
-    {}
+    while next().await.is_some() {}
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -187,17 +159,9 @@ async fn directory_of_another_node_or_in_use_is_refused() {
     assert!(matches!(refused, RaftNodeError::Store(_)), "{refused}");
     node.shutdown().await;
     let mut other = config(directory.path()).0;
-    other.identity = Identity {
-        node_id: 2,
-        ..other.identity
-    };
+    other.identity.node_id = 2;
     let refused = RaftNode::start(other).await.err().unwrap();
-    assert!(
-        std::error::Error::source(&refused)
-            .unwrap()
-            .to_string()
-            .contains("node 1")
-    );
+    assert_says(std::error::Error::source(&refused).unwrap(), "node 1");
     start(directory.path()).await.shutdown().await;
 }
 
@@ -288,13 +252,10 @@ async fn hanging_disk_makes_outcomes_unknown_refuses_overload_and_stops_the_node
     }
     // Those who stopped waiting have freed nothing: their proposals are still in memory.
     assert_eq!(node.status().in_flight, 4);
-    wait_until("the hanging fsync is noticed", || {
-        node.status().stopped.is_some()
-    })
-    .await;
+    wait_stopped(&node).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk hangs"));
     disk.hangs.store(false, Ordering::SeqCst);
-    wait_until("proposals are given back", || node.status().in_flight == 0).await;
+    wait_until("none is in flight", async || node.status().in_flight == 0).await;
     node.shutdown().await;
 }
 
@@ -310,14 +271,9 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
     };
     let node = RaftNode::start(config.clone()).await.unwrap();
     found(&node).await;
-    for sequence in 1..=400 {
-        credit(&node, sequence).await.unwrap();
-    }
-    wait_until("the log is purged", || {
-        node.status().purged_index > Some(250)
-    })
-    .await;
-    wait_until("the log is short", || node.status().log.entries < 150).await;
+    credit_up_to(&node, 400).await;
+    wait_purged(&node, 250).await;
+    wait_until("the log is short", async || node.status().log.entries < 150).await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
@@ -370,9 +326,7 @@ fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
     let (done, ended) = std::sync::mpsc::channel();
     let proposing = node.clone();
     runtime.spawn(async move {
-        for sequence in 1..=2_000 {
-            credit(&proposing, sequence).await.unwrap();
-        }
+        credit_up_to(&proposing, 2_000).await;
         done.send(()).unwrap();
     });
     let ended = ended.recv_timeout(DEADLINE);

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use common::cluster::{Nodes, wait_until};
-use common::{batch, command, credited};
+use common::cluster::*;
+use common::*;
 use raftpool_ledger::testing::{credit_shares, revoke_token, sample_share};
 use raftpool_ledger::{Cluster, Outcome, Rejection};
 use raftpool_store::Fault;
@@ -82,10 +82,7 @@ async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next
     IS_HELD.store(false, Ordering::SeqCst);
     let committed = proposed.await.unwrap().unwrap();
     assert_eq!(committed.term, term);
-    assert!(matches!(
-        committed.outcome,
-        Outcome::SharesCredited { credited: 1, .. }
-    ));
+    assert_one_credited(&committed);
     assert_eq!(credited(&proposer, 7), 1);
     nodes.assert_alike().await;
 }

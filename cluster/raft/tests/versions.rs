@@ -7,13 +7,15 @@ mod common;
 
 use std::time::Duration;
 
-use common::cluster::{Nodes, wait_until};
-use common::{command, credit};
+use common::cluster::*;
+use common::*;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::command::FinalizeVersion;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::{COMMAND_VERSION, Cluster, FIRST_COMMAND_VERSION};
 use raftpool_raft::{ChangeError, RaftNode, RaftNodeConfig, RaftNodeError};
+
+const THREE_IS_OLD: &str = "node 3 knows commands up to version 1";
 
 /// Nodes 3 and 4 are of the version before.
 fn late_nodes_are_old(config: &mut RaftNodeConfig) {
@@ -36,15 +38,6 @@ async fn finalize(node: &RaftNode) -> Result<(), ChangeError> {
         .await
 }
 
-fn refused(result: Result<(), ChangeError>, expected: &str) {
-    match result {
-        Err(ChangeError::Refused(reason)) => {
-            assert!(reason.contains(expected), "{reason}");
-        }
-        other => panic!("{other:?} instead of a refusal with `{expected}`"),
-    }
-}
-
 fn finalized(node: &RaftNode) -> u32 {
     let finalized = node.finalized_version().unwrap().version;
     assert_eq!(node.status().finalized_version, finalized);
@@ -54,16 +47,9 @@ fn finalized(node: &RaftNode) -> u32 {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_version_is_finalized_only_when_every_member_answers_that_it_knows_it() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], late_nodes_are_old).await;
-    for node in [nodes.get(1), nodes.get(2)] {
-        refused(
-            finalize(&node).await,
-            "node 3 knows commands up to version 1",
-        );
+    for node in nodes.all() {
+        refused(finalize(node).await, THREE_IS_OLD);
     }
-    refused(
-        finalize(&nodes.get(3)).await,
-        "node 3 knows commands up to version 1",
-    );
     let one = nodes.get(1);
     let unknown = one.finalize(COMMAND_VERSION + 1, "otto", "-").await;
     refused(
@@ -101,10 +87,7 @@ async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
     nodes.adjust = late_nodes_are_old;
     nodes.start(3).await;
     nodes.add(&one, 3).await;
-    refused(
-        finalize(&one).await,
-        "node 3 knows commands up to version 1",
-    );
+    refused(finalize(&one).await, THREE_IS_OLD);
     // Else it would have to be added once more.
     nodes.assert_alike().await;
     nodes.stop(3).await;

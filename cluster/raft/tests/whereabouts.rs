@@ -9,9 +9,9 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
 
-use common::cluster::{Nodes, insist, wait_until};
+use common::cluster::*;
 use common::relay::relay;
-use common::{batch, credit, credited};
+use common::*;
 use futures_util::future::join_all;
 use raftpool_ledger::Cluster;
 use raftpool_raft::certificates::CertificateStore;
@@ -40,10 +40,7 @@ async fn a_member_that_moved_is_found_where_it_is() {
     let now = nodes.address(moved);
     assert_ne!(now, before);
     credit(&nodes.get(leader), 1).await.unwrap();
-    wait_until("the moved node has what the others have", async || {
-        credited(&node, 1) == 1
-    })
-    .await;
+    wait_credited(&node, 1).await;
     for other in nodes.all() {
         wait_until("all know the new address", async || {
             known_address(other, moved).await.as_ref() == Some(&now)
@@ -116,16 +113,12 @@ async fn a_copy_of_a_node_ends_and_the_other_one_says_that_there_are_two() {
     peers.listen.set_port(0);
     peers.address = "localhost:0".to_owned();
     let copy = RaftNode::start(config).await.unwrap();
-    wait_until("the copy ends", async || copy.status().stopped.is_some()).await;
-    let reason = copy.status().stopped.unwrap();
+    let reason = wait_stopped(&copy).await;
     let address = nodes.address(copied);
     let expected = format!("node {copied} runs already, at {address}");
     assert!(reason.contains(&expected), "{reason}");
     let told = original.status().twin.unwrap();
-    assert!(
-        told.contains(&format!("node {copied} runs twice")),
-        "{told}"
-    );
+    assert_says(told, &format!("node {copied} runs twice"));
     copy.shutdown().await;
     assert_eq!(original.status().stopped, None);
     insist(&original, &batch(2)).await;
@@ -145,7 +138,7 @@ async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
         nodes.start(id).await;
     }
     let one = nodes.get(1);
-    common::found(&one).await;
+    found(&one).await;
     for id in [2, 3] {
         nodes.add(&one, id).await;
     }
@@ -232,7 +225,7 @@ async fn certificates_are_renewed_by_a_member_that_keeps_the_authority() {
     struct Now;
     impl raftpool_ledger::Clock for Now {
         fn now_ms(&self) -> u64 {
-            common::cluster::now_ms()
+            now_ms()
         }
     }
     const DAY_MS: u64 = 86_400_000;
@@ -245,7 +238,7 @@ async fn certificates_are_renewed_by_a_member_that_keeps_the_authority() {
         }
     };
     // Forty days old.
-    let made_at_ms = common::cluster::now_ms() - 40 * DAY_MS;
+    let made_at_ms = now_ms() - 40 * DAY_MS;
     for id in [1, 2] {
         let directory = nodes.certificates(id);
         let names = [format!("node-{id}.pool.example")];
@@ -254,13 +247,13 @@ async fn certificates_are_renewed_by_a_member_that_keeps_the_authority() {
         nodes.start(id).await;
     }
     let one = nodes.get(1);
-    common::found(&one).await;
+    found(&one).await;
     nodes.add(&one, 2).await;
     for id in [1, 2] {
         let node = nodes.get(id);
         wait_until("the certificate is a new one", async || {
             let peer = node.status().peer.unwrap();
-            peer.certificate_expires_at_ms > common::cluster::now_ms() + 80 * DAY_MS
+            peer.certificate_expires_at_ms > now_ms() + 80 * DAY_MS
         })
         .await;
         let (given, config) = (nodes.certificates(id), nodes.config(id));

@@ -12,11 +12,12 @@ use raftpool_ledger::Cluster as _;
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_raft::{
-    CertificateAuthority, Identity, PeerSettings, RaftNode, RaftNodeConfig, RaftNodeError,
+    CertificateAuthority, ChangeError, Identity, LogPolicy, PeerSettings, RaftNode, RaftNodeConfig,
+    RaftNodeError,
 };
 use tempfile::TempDir;
 
-use super::{IDENTITY, summary};
+use super::{IDENTITY, credited, summary};
 
 pub const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -35,6 +36,40 @@ pub async fn wait_until(what: &str, condition: impl AsyncFn() -> bool) {
     tokio::time::timeout(DEADLINE, polled)
         .await
         .unwrap_or_else(|_| panic!("never: {what}"));
+}
+
+/// Gives the reason.
+pub async fn wait_stopped(node: &RaftNode) -> String {
+    wait_until("the node stops", async || node.status().stopped.is_some()).await;
+    node.status().stopped.unwrap()
+}
+
+pub async fn wait_credited(node: &RaftNode, sequence: u64) {
+    wait_until("it has the batch", async || credited(node, sequence) == 1).await;
+}
+
+pub async fn wait_purged(node: &RaftNode, beyond: u64) {
+    let is_purged = async || node.status().purged_index > Some(beyond);
+    wait_until("the log is purged", is_purged).await;
+}
+
+/// Repeats a change for as long as it is refused because a new voter has not caught up.
+pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
+    let is_done = async || match change().await.map_err(|error| error.to_string()) {
+        Ok(()) => true,
+        Err(error) if error.contains("behind") || error.contains("answer") => false,
+        Err(error) => panic!("{error}"),
+    };
+    wait_until("the new nodes have a vote", is_done).await;
+}
+
+pub fn short_log(config: &mut RaftNodeConfig) {
+    config.log_policy = LogPolicy {
+        snapshot_entries: 20,
+        snapshot_bytes: u64::MAX,
+        entries_kept: 5,
+        check_interval: Duration::from_millis(5),
+    };
 }
 
 /// The nodes that run, by id, and what all of them share.
@@ -179,20 +214,7 @@ impl Nodes {
 
     /// Promotes as soon as the nodes have caught up.
     pub async fn promote(&self, through: &RaftNode, ids: &[u64]) {
-        wait_until("the nodes have a vote", async || {
-            match through.promote(ids, false).await {
-                Ok(()) => true,
-                Err(error) => {
-                    assert!(
-                        error.to_string().contains("behind")
-                            || error.to_string().contains("answer"),
-                        "{error}"
-                    );
-                    false
-                }
-            }
-        })
-        .await;
+        once_caught_up(async || through.promote(ids, false).await).await;
     }
 
     /// The id of the node that leads, once all that run agree on it.

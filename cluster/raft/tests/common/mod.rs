@@ -14,7 +14,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{change_settings, credit_shares, sample_settings, sample_share};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, compose};
-use raftpool_raft::{Identity, RaftNode, RaftNodeConfig};
+use raftpool_raft::{ChangeError, Identity, RaftNode, RaftNodeConfig};
 
 pub const IDENTITY: Identity = Identity {
     cluster_id: [0xc1; 16],
@@ -62,6 +62,33 @@ pub async fn found(node: &RaftNode) {
 
 pub async fn credit(node: &RaftNode, sequence: u64) -> Result<Committed, ProposeError> {
     node.propose(batch(sequence)).await
+}
+
+/// Credits the batches from the first one on, one after the other.
+pub async fn credit_up_to(node: &RaftNode, last: u64) {
+    for sequence in 1..=last {
+        credit(node, sequence).await.unwrap();
+    }
+}
+
+#[track_caller]
+pub fn assert_one_credited(Committed { outcome, .. }: &Committed) {
+    let is_one = matches!(outcome, Outcome::SharesCredited { credited: 1, .. });
+    assert!(is_one, "{outcome:?}");
+}
+
+#[track_caller]
+pub fn assert_says(text: impl ToString, part: &str) {
+    let text = text.to_string();
+    assert!(text.contains(part), "`{part}` is not in: {text}");
+}
+
+#[track_caller]
+pub fn refused(result: Result<(), ChangeError>, expected: &str) {
+    match result {
+        Err(ChangeError::Refused(reason)) => assert_says(reason, expected),
+        other => panic!("{other:?} instead of a refusal with `{expected}`"),
+    }
 }
 
 /// Digest and shares of the ledger.
