@@ -15,3 +15,16 @@ pub(crate) mod malformed;
 pub(crate) mod newcomers;
 pub(crate) mod reputation;
 pub(crate) mod shedding;
+
+use std::collections::HashMap;
+use std::hash::Hash;
+
+/// Counts one less of somebody, who is forgotten at zero.
+pub(crate) fn give_back<K: Hash + Eq>(counts: &mut HashMap<K, usize>, key: &K) {
+    if let Some(count) = counts.get_mut(key) {
+        *count -= 1;
+        if *count == 0 {
+            counts.remove(key);
+        }
+    }
+}

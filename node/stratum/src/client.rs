@@ -58,7 +58,7 @@ pub(crate) struct Client {
     pub(crate) protocol: OnceLock<Protocol>,
     pub(crate) connected_at_ms: u64,
     pub(crate) extra_nonce: [u8; 32],
-    pub(crate) agent: OnceLock<Box<str>>,
+    pub(crate) agent: OnceLock<String>,
     pub(crate) account: OnceLock<Account>,
     /// What its account was let in with.
     pub(crate) pass: OnceLock<Pass>,
@@ -137,6 +137,13 @@ impl Client {
         Some(difficulty)
     }
 
+    /// The pool did not look at a share, which says nothing about the worker's speed.
+    pub(crate) fn hold_difficulty(&self) {
+        if let Some(vardiff) = &mut *self.vardiff.lock() {
+            vardiff.hold(Instant::now());
+        }
+    }
+
     /// Ends the connection.
     pub(crate) fn dismissal(&self) -> &Dismissal {
         &self.visitor.ticket.dismissal
@@ -170,11 +177,7 @@ impl Client {
             remote: self.visitor.remote,
             is_encrypted: self.visitor.is_encrypted,
             protocol: self.protocol.get().copied().unwrap_or_default(),
-            agent: self
-                .agent
-                .get()
-                .map(|agent| agent.to_string())
-                .unwrap_or_default(),
+            agent: self.agent.get().cloned().unwrap_or_default(),
             connected_at_ms: self.connected_at_ms,
             accepted: self.accepted.load(Ordering::Relaxed),
             rejected: self.rejected.load(Ordering::Relaxed),

@@ -187,12 +187,10 @@ impl StratumConfig {
                 problem: problem.to_owned(),
             })
         };
-        if let Some((setting, _)) = self
-            .must_be_positive()
-            .into_iter()
-            .find(|(_, value)| *value == 0)
-        {
-            return invalid(setting, "must be at least 1");
+        for (setting, value) in self.must_be_positive() {
+            if value == 0 {
+                return invalid(setting, "must be at least 1");
+            }
         }
         if self.listeners.is_empty() {
             return invalid("listeners", "needs at least one address");
@@ -307,10 +305,6 @@ impl StratumConfig {
         speaks.hello_max().map_or(hello, |most| hello.min(most))
     }
 
-    pub(crate) fn write_timeout(&self) -> Duration {
-        Duration::from_millis(self.write_timeout_ms)
-    }
-
     pub(crate) fn no_quorum_wait(&self) -> Duration {
         Duration::from_millis(self.no_quorum_wait_ms)
     }
@@ -335,37 +329,17 @@ mod tests {
         let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
         config.check().unwrap();
 
-        let bad = StratumConfig {
-            starting_difficulty: 1,
-            ..config.clone()
+        let problem = |change: fn(&mut StratumConfig)| {
+            let mut bad = config.clone();
+            change(&mut bad);
+            bad.check().unwrap_err().to_string()
         };
-        assert!(
-            bad.check()
-                .unwrap_err()
-                .to_string()
-                .contains("starting_difficulty")
-        );
-        let bad = StratumConfig {
-            listeners: vec![],
-            ..config.clone()
-        };
-        assert!(bad.check().unwrap_err().to_string().contains("listeners"));
-        let mut bad = config.clone();
-        bad.listeners[0].encryption = Encryption::Both;
-        let problem = bad.check().unwrap_err().to_string();
-        assert!(problem.contains("127.0.0.1:0") && problem.contains("certificate"));
-        let mut bad = config.clone();
-        bad.listeners[0].starting_difficulty = Some(1);
-        assert!(bad.check().unwrap_err().to_string().contains("between 100"));
-        let bad = StratumConfig {
-            verifier_threads: 0,
-            ..config
-        };
-        assert!(
-            bad.check()
-                .unwrap_err()
-                .to_string()
-                .contains("verifier_threads")
-        );
+        assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
+        assert!(problem(|bad| bad.listeners.clear()).contains("listeners"));
+        assert!(problem(|bad| bad.verifier_threads = 0).contains("verifier_threads"));
+        let of_tls = problem(|bad| bad.listeners[0].encryption = Encryption::Both);
+        assert!(of_tls.contains("127.0.0.1:0") && of_tls.contains("certificate"));
+        let of_port = problem(|bad| bad.listeners[0].starting_difficulty = Some(1));
+        assert!(of_port.contains("between 100"));
     }
 }

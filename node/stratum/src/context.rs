@@ -10,6 +10,7 @@ use crate::abuse::bans::Bans;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::newcomers::Newcomers;
 use crate::client::Client;
+use crate::dialect::refusal::RefusalKind;
 use crate::login::authorize::Authorizer;
 use crate::login::gatekeeper::Gatekeeper;
 use crate::metrics::Metrics;
@@ -55,4 +56,19 @@ pub(crate) struct Context {
     pub(crate) requests_before_authorization_max: u32,
     /// Of one connection.
     pub(crate) shares_in_flight_max: usize,
+}
+
+impl Context {
+    /// Every open connection, in order of connecting.
+    pub(crate) fn clients_in_order(&self) -> Vec<Arc<Client>> {
+        let mut clients: Vec<_> = self.clients.lock().values().cloned().collect();
+        clients.sort_unstable_by_key(|client| client.id);
+        clients
+    }
+
+    /// Notes that a miner was refused something else than authorizing or a share.
+    pub(crate) fn note_refused(&self, client: &Client, kind: RefusalKind, detail: &str) {
+        let remote = client.visitor.remote;
+        self.gatekeeper.note_refused_request(remote, kind, detail);
+    }
 }

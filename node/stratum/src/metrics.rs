@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prometheus::{
     Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
-    core::Collector,
+    Result, core::Collector,
 };
 use raftpool_ledger::view::{LATENESS_CLASSES, lateness_class};
 
@@ -20,17 +20,17 @@ pub(crate) struct Metrics {
     pub(crate) connections: IntGauge,
     pub(crate) workers: IntGauge,
     /// By protection: `plain` or `tls`.
-    pub(crate) arrivals: IntCounterVec,
+    pub(crate) arrivals: ByLabel,
     pub(crate) certificate_expires: IntGauge,
     /// By reason: why a connection was not taken.
-    pub(crate) connections_refused: IntCounterVec,
+    pub(crate) connections_refused: ByLabel,
     pub(crate) abuse: AbuseMetrics,
     /// By reason: why a connection ended.
-    pub(crate) disconnects: IntCounterVec,
+    pub(crate) disconnects: ByLabel,
     /// By reason: why a token, or its lack, did not let a miner in.
-    pub(crate) tokens_refused: IntCounterVec,
+    pub(crate) tokens_refused: ByLabel,
     /// By result: `accepted` or the reason of the refusal.
-    pub(crate) shares: IntCounterVec,
+    pub(crate) shares: ByLabel,
     pub(crate) accepted_work: IntCounter,
     pub(crate) accepted_by_lateness: ByLateness,
     pub(crate) accepted_work_by_lateness: ByLateness,
@@ -42,17 +42,17 @@ pub(crate) struct Metrics {
     pub(crate) batch_shares: Histogram,
     pub(crate) commit_time: Histogram,
     /// By result: how proposals of batches ended.
-    pub(crate) batches: IntCounterVec,
+    pub(crate) batches: ByLabel,
     pub(crate) blocks_found: IntCounter,
     /// By result: how submissions to daemons ended.
-    pub(crate) block_submissions: IntCounterVec,
+    pub(crate) block_submissions: ByLabel,
     /// By result: how proposals of found blocks ended.
-    pub(crate) block_records: IntCounterVec,
+    pub(crate) block_records: ByLabel,
     pub(crate) jobs: IntCounter,
 }
 
 impl Metrics {
-    pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
+    pub(crate) fn register(registry: &Registry) -> Result<Self> {
         let new = Register(registry);
         Ok(Self {
             connections: new.gauge("connections", "Open connections of miners.")?,
@@ -126,6 +126,16 @@ impl Metrics {
     }
 }
 
+/// One counter for each value of a label.
+#[derive(Clone)]
+pub(crate) struct ByLabel(IntCounterVec);
+
+impl ByLabel {
+    pub(crate) fn of(&self, value: &str) -> IntCounter {
+        self.0.with_label_values(&[value])
+    }
+}
+
 /// One counter for each class of lateness.
 #[derive(Clone)]
 pub(crate) struct ByLateness(Arc<[IntCounter; LATENESS_CLASSES.len()]>);
@@ -140,24 +150,24 @@ impl ByLateness {
 #[derive(Clone)]
 pub(crate) struct AbuseMetrics {
     /// By reason: why something other than a share was refused.
-    pub(crate) refusals: IntCounterVec,
+    pub(crate) refusals: ByLabel,
     pub(crate) newcomers: IntGauge,
     /// By kind: `worker` or `ip`.
-    pub(crate) bans_made: IntCounterVec,
+    pub(crate) bans_made: ByLabel,
     /// By kind: `worker` or `ip`.
-    pub(crate) bans_lifted: IntCounterVec,
+    pub(crate) bans_lifted: ByLabel,
     /// By kind: `worker` or `ip`.
-    pub(crate) banned_refusals: IntCounterVec,
+    pub(crate) banned_refusals: ByLabel,
     /// By kind: `worker` or `ip`.
     pub(crate) bans: IntGaugeVec,
     /// By reason: what was lacking, or the rank of the connection that made room.
-    pub(crate) shed: IntCounterVec,
+    pub(crate) shed: ByLabel,
     /// By the bound that was reached: `connection`, `ip` or `node`.
-    pub(crate) verification_refused: IntCounterVec,
+    pub(crate) verification_refused: ByLabel,
 }
 
 impl AbuseMetrics {
-    fn register(new: &Register<'_>) -> Result<Self, prometheus::Error> {
+    fn register(new: &Register<'_>) -> Result<Self> {
         Ok(Self {
             refusals: new.counters(
                 "refusals_total",
@@ -201,56 +211,47 @@ impl AbuseMetrics {
 struct Register<'a>(&'a Registry);
 
 impl Register<'_> {
-    fn gauge(&self, name: &str, help: &str) -> Result<IntGauge, prometheus::Error> {
+    fn gauge(&self, name: &str, help: &str) -> Result<IntGauge> {
         self.keep(IntGauge::with_opts(options(name, help))?)
     }
 
-    fn counter(&self, name: &str, help: &str) -> Result<IntCounter, prometheus::Error> {
+    fn counter(&self, name: &str, help: &str) -> Result<IntCounter> {
         self.keep(IntCounter::with_opts(options(name, help))?)
     }
 
-    fn counters(
-        &self,
-        name: &str,
-        help: &str,
-        label: &str,
-    ) -> Result<IntCounterVec, prometheus::Error> {
-        self.keep(IntCounterVec::new(options(name, help), &[label])?)
+    fn counters(&self, name: &str, help: &str, label: &str) -> Result<ByLabel> {
+        let counters = IntCounterVec::new(options(name, help), &[label])?;
+        self.keep(counters).map(ByLabel)
     }
 
-    fn by_lateness(&self, name: &str, help: &str) -> Result<ByLateness, prometheus::Error> {
+    fn by_lateness(&self, name: &str, help: &str) -> Result<ByLateness> {
         let counters = self.counters(name, help, "heights_late")?;
-        let of_class = |class| counters.with_label_values(&[class]);
+        let of_class = |class| counters.of(class);
         Ok(ByLateness(Arc::new(LATENESS_CLASSES.map(of_class))))
     }
 
-    fn gauges(
-        &self,
-        name: &str,
-        help: &str,
-        label: &str,
-    ) -> Result<IntGaugeVec, prometheus::Error> {
+    fn gauges(&self, name: &str, help: &str, label: &str) -> Result<IntGaugeVec> {
         self.keep(IntGaugeVec::new(options(name, help), &[label])?)
     }
 
-    fn seconds(&self, name: &str, help: &str) -> Result<Histogram, prometheus::Error> {
+    fn seconds(&self, name: &str, help: &str) -> Result<Histogram> {
         self.histogram(name, help, SECONDS.to_vec())
     }
 
-    fn histogram(
-        &self,
-        name: &str,
-        help: &str,
-        buckets: Vec<f64>,
-    ) -> Result<Histogram, prometheus::Error> {
+    fn histogram(&self, name: &str, help: &str, buckets: Vec<f64>) -> Result<Histogram> {
         let options = HistogramOpts::from(options(name, help)).buckets(buckets);
         self.keep(Histogram::with_opts(options)?)
     }
 
-    fn keep<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C, prometheus::Error> {
+    fn keep<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C> {
         self.0.register(Box::new(metric.clone()))?;
         Ok(metric)
     }
+}
+
+/// A count as a gauge takes it.
+pub(crate) fn level(count: usize) -> i64 {
+    i64::try_from(count).unwrap_or(i64::MAX)
 }
 
 fn options(name: &str, help: &str) -> Opts {

@@ -75,7 +75,7 @@ impl StratumServer {
     /// Accepted shares and their work, in hashes, since the start.
     pub fn accepted(&self) -> (u64, u64) {
         let metrics = &self.context.metrics;
-        let shares = metrics.shares.with_label_values(&["accepted"]).get();
+        let shares = metrics.shares.of("accepted").get();
         (shares, metrics.accepted_work.get())
     }
 
@@ -91,21 +91,14 @@ impl StratumServer {
 
     /// Every authorized session at this moment, in order of connecting.
     pub fn sessions(&self) -> Vec<SessionSnapshot> {
-        let mut clients: Vec<_> = self.context.clients.lock().values().cloned().collect();
-        clients.sort_unstable_by_key(|client| client.id);
-        clients
-            .iter()
-            .filter_map(|client| client.snapshot())
-            .collect()
+        let clients = self.context.clients_in_order();
+        clients.iter().filter_map(|one| one.snapshot()).collect()
     }
 
     /// The authorized sessions of one miner, in order of connecting.
     pub fn sessions_of(&self, address: &str) -> Vec<SessionSnapshot> {
         let clients = self.context.connected_workers.of(address);
-        clients
-            .iter()
-            .filter_map(|client| client.snapshot())
-            .collect()
+        clients.iter().filter_map(|one| one.snapshot()).collect()
     }
 
     /// What this node has refused to workers of a miner, and no ledger says: shares of those that

@@ -15,6 +15,7 @@ pub(crate) mod verify;
 
 use std::sync::Arc;
 
+use parking_lot::MutexGuard;
 use raftpool_ledger::command::{RejectReason, Share as ShareCommand};
 use tokio::time::Instant;
 
@@ -25,7 +26,7 @@ use crate::dialect::stratum::protocol::Id;
 use crate::xelis::{Job, Work};
 use answers::Answers;
 use fair_queue::Lane;
-use submit::ShareKey;
+use submit::{SeenShares, ShareKey};
 
 /// What is said of a share that was lost on its way.
 const LOST: &str = "the pool failed at this share, it may not count";
@@ -79,6 +80,11 @@ impl Share {
         })
     }
 
+    /// What its connection remembers of shares.
+    fn seen_shares(&self) -> MutexGuard<'_, SeenShares> {
+        self.client.seen_shares.lock()
+    }
+
     fn answer(&mut self, result: Result<(), Refusal>) {
         if let Some(id) = self.id.take() {
             self.client.answer(id, result);
@@ -89,8 +95,7 @@ impl Share {
 impl Drop for Share {
     fn drop(&mut self) {
         if self.id.is_some() {
-            let seen_shares = &self.client.seen_shares;
-            seen_shares.lock().lose(self.job.number, self.key);
+            self.seen_shares().lose(self.key);
             let (answers, reason) = (self.answers.clone(), RejectReason::Overloaded);
             let refusal = answers.refusal_without_fault(&self.client, reason, LOST);
             self.answer(Err(refusal));
@@ -102,10 +107,7 @@ impl Drop for Share {
 mod tests {
     use std::time::Duration;
 
-    use parking_lot::Mutex;
-
     use super::*;
-    use crate::abuse::shedding::Load;
     use crate::share::submit::ShareResult;
     use crate::share::verify::{Bounds, Verifier, Verify};
     use crate::testing;
@@ -119,8 +121,7 @@ mod tests {
         let verify: Verify<Share> = Arc::new(|_: &mut Hasher, share: Share| {
             let is_second = share.difficulty == 2;
             if is_second {
-                let seen_shares = &share.client.seen_shares;
-                assert!(seen_shares.lock().credit(share.job.number, share.key));
+                assert!(share.seen_shares().credit(share.key));
             }
             panic!("made to panic by the test");
         });
@@ -129,38 +130,20 @@ mod tests {
             per_source_max: 10,
         };
         let metrics = context.metrics.clone();
-        let verifier = Verifier::start(1, bounds, metrics, Arc::<Load>::default(), verify);
-        let verifier = verifier.unwrap();
-        let keys = Mutex::new(Vec::new());
-        for nonce in 0..2 {
+        let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
+        // The first may come again; the second was on its way to be credited.
+        for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
             let mut share = testing::share(context, &client, nonce);
             share.difficulty = 1 + nonce;
-            client.seen_shares.lock().begin(share.job.number, share.key);
-            keys.lock().push((share.job.number, share.key));
+            let key = share.key;
+            share.seen_shares().begin(key);
             assert!(verifier.push(share.lane(), share).is_none());
             let answer = tokio::time::timeout(Duration::from_secs(20), answers.recv());
             let answer = answer.await.unwrap().unwrap();
             assert_eq!(answer.result.unwrap_err().message, LOST);
+            assert!(!client.seen_shares.lock().is_under_way(key));
+            assert_eq!(client.seen_shares.lock().find(key), remembered);
         }
-        let seen_shares = client.seen_shares.lock();
-        let [first, second] = keys.lock()[..] else {
-            panic!("two shares");
-        };
-        assert!(
-            !seen_shares.is_under_way(first.0, first.1)
-                && !seen_shares.is_under_way(second.0, second.1)
-        );
-        assert_eq!(
-            seen_shares.find(first.0, first.1),
-            None,
-            "it may come again"
-        );
-        assert_eq!(
-            seen_shares.find(second.0, second.1),
-            Some(ShareResult::Uncertain)
-        );
-        drop(seen_shares);
-        let lost = &context.metrics.shares;
-        assert_eq!(lost.with_label_values(&["overloaded"]).get(), 2);
+        assert_eq!(context.metrics.shares.of("overloaded").get(), 2);
     }
 }

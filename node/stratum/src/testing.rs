@@ -9,7 +9,7 @@ use raftpool_ledger::testing::MemoryCluster;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use crate::abuse::blocked_addresses::{BlockedAddresses, BlockingRules};
+use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::eviction::Ticket;
 use crate::client::{Answer, Client, Visitor};
@@ -22,7 +22,8 @@ use crate::share::Share;
 use crate::share::submit::ShareKey;
 use crate::xelis::{self, Network};
 
-struct Still;
+/// A clock that does not move.
+pub(crate) struct Still;
 
 impl Clock for Still {
     fn now_ms(&self) -> u64 {
@@ -58,17 +59,26 @@ pub(crate) fn client(context: &Context) -> (Arc<Client>, mpsc::UnboundedReceiver
     Client::new(number, visitor(), 1, extra_nonce)
 }
 
+/// Metrics in a registry of their own.
+pub(crate) fn metrics() -> Metrics {
+    Metrics::register(&prometheus::Registry::new()).unwrap()
+}
+
+/// The usual bounds on connections, with a change.
+pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
+    let mut config = StratumConfig::new(Vec::new());
+    change(&mut config);
+    let blocked_addresses = Arc::new(BlockedAddresses::new(config.bans));
+    ConnectionLimits::new(&config, blocked_addresses, metrics().abuse.shed)
+}
+
 /// Somebody on this machine.
 pub(crate) fn visitor() -> Visitor {
-    let config = StratumConfig::new(Vec::new());
-    let blocked_addresses = Arc::new(BlockedAddresses::new(BlockingRules::of(&config.bans)));
-    let metrics = Metrics::register(&prometheus::Registry::new()).unwrap();
-    let limits = ConnectionLimits::new(&config, blocked_addresses, metrics.abuse.shed);
     Visitor {
         remote: ([127, 0, 0, 1], 1).into(),
         is_encrypted: false,
         port_options: Arc::default(),
-        ticket: Ticket::new(0, limits),
+        ticket: Ticket::new(0, limits(|_| {})),
     }
 }
 
@@ -80,7 +90,7 @@ pub(crate) fn share(context: &Context, client: &Arc<Client>, nonce: u64) -> Shar
         client: client.clone(),
         answers: context.answers.clone(),
         id: Some(Id::null()),
-        key: ShareKey::of(&work),
+        key: ShareKey::of(&job, &work),
         work,
         job,
         difficulty: 1,

@@ -26,36 +26,19 @@ const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Proposes bans and follows the ledger's.
 pub(crate) struct BanProposer {
-    bans: Arc<Bans>,
-    proposer: Proposer,
-    queue: mpsc::Receiver<Arc<Reputation>>,
+    pub(super) bans: Arc<Bans>,
+    pub(super) proposer: Proposer,
+    pub(super) queue: mpsc::Receiver<Arc<Reputation>>,
 }
 
 impl BanProposer {
-    pub(super) fn new(
-        bans: Arc<Bans>,
-        proposer: Proposer,
-        queue: mpsc::Receiver<Arc<Reputation>>,
-    ) -> Self {
-        Self {
-            bans,
-            proposer,
-            queue,
-        }
-    }
-
     /// Runs until `stop`.
     pub(crate) async fn run(self, stop: CancellationToken) {
-        let Self {
-            bans,
-            proposer,
-            queue,
-        } = self;
         let must_look = AtomicBool::new(true);
         tokio::select! {
             () = stop.cancelled() => {}
-            () = follow(&bans, &proposer, &must_look) => {}
-            () = propose(&proposer, queue, &must_look) => {}
+            () = follow(&self.bans, &self.proposer, &must_look) => {}
+            () = propose(&self.proposer, self.queue, &must_look) => {}
         }
     }
 }
@@ -174,11 +157,7 @@ impl Bans {
             if let Some(banned) = reputation.banned().filter(is_stored) {
                 reputation.replace_ban(None);
                 if banned.until_ms > now_ms {
-                    self.metrics
-                        .abuse
-                        .bans_lifted
-                        .with_label_values(&[WORKER])
-                        .inc();
+                    self.metrics.abuse.bans_lifted.of(WORKER).inc();
                 }
             }
         }

@@ -28,7 +28,7 @@ use crate::abuse::reputation::{Banned, Counts, Reputation, Reputations};
 use crate::client::Client;
 use crate::config::BanConfig;
 use crate::dialect::refusal::{Refusal, RefusalKind};
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, level};
 use crate::share::proposer::Proposer;
 
 /// Bans that wait to be proposed.
@@ -49,7 +49,7 @@ pub(crate) struct Bans {
     pub(super) clock: Arc<dyn Clock>,
     cluster: Arc<dyn Cluster>,
     pub(super) metrics: Metrics,
-    pub(super) reputations: Reputations,
+    pub(crate) reputations: Reputations,
     pub(super) blocked_addresses: Arc<BlockedAddresses>,
     queue: mpsc::Sender<Arc<Reputation>>,
 }
@@ -72,18 +72,12 @@ impl Bans {
             metrics,
             queue: sender,
         });
-        let ban_proposer = BanProposer::new(bans.clone(), proposer, queue);
+        let ban_proposer = BanProposer {
+            bans: bans.clone(),
+            proposer,
+            queue,
+        };
         (bans, ban_proposer)
-    }
-
-    /// The reputation of a worker that is about to be authorized.
-    pub(crate) fn reputation(
-        &self,
-        address: &str,
-        worker: &str,
-        source: IpAddr,
-    ) -> Arc<Reputation> {
-        self.reputations.of(address, worker, source)
     }
 
     /// What a worker is told that is banned: by this node, or as the ledger says.
@@ -93,20 +87,12 @@ impl Bans {
         in_ledger: Option<view::Ban>,
     ) -> Option<Refusal> {
         let now_ms = self.clock.now_ms();
-        let here = reputation.banned();
-        if here
-            .as_ref()
-            .is_some_and(|banned| banned.until_ms <= now_ms)
-        {
+        let mut here = reputation.banned();
+        if here.take_if(|banned| banned.until_ms <= now_ms).is_some() {
             reputation.replace_ban(None);
         }
-        let here = here.filter(|banned| banned.until_ms > now_ms);
         let banned = in_ledger.map(as_banned).or(here)?;
-        self.metrics
-            .abuse
-            .banned_refusals
-            .with_label_values(&[WORKER])
-            .inc();
+        self.metrics.abuse.banned_refusals.of(WORKER).inc();
         let message = self.sentence(reputation, &banned);
         let refusal = Refusal::unauthorized(message).of_kind(RefusalKind::Banned);
         Some(refusal.and_close(BANNED))
@@ -174,14 +160,6 @@ impl Bans {
         if !reputation.ban(banned.clone()) {
             return None;
         }
-        if !banned.is_of_source {
-            for other in self
-                .reputations
-                .of_worker(&reputation.address, &reputation.worker)
-            {
-                other.ban(banned.clone());
-            }
-        }
         self.worker_banned(client, reputation, &banned);
         Some(self.sentence(reputation, &banned))
     }
@@ -207,37 +185,33 @@ impl Bans {
     }
 
     fn is_too_much(&self, counts: Counts) -> bool {
-        let BanConfig {
-            bad_percent,
-            shares_min,
-            ..
-        } = self.config;
+        let bad_percent = self.config.bad_percent;
         bad_percent > 0
-            && counts.all() >= shares_min
+            && counts.all() >= self.config.shares_min
             && counts.bad.saturating_mul(100) >= counts.all().saturating_mul(bad_percent.into())
     }
 
     fn worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &Banned) {
+        let (miner, worker) = (&*reputation.address, &*reputation.worker);
+        if !banned.is_of_source {
+            for other in self.reputations.of_worker(miner, worker) {
+                other.ban(banned.clone());
+            }
+        }
         tracing::warn!(
-            miner = &*reputation.address, worker = &*reputation.worker, remote = %client.visitor.remote,
-            is_of_source = banned.is_of_source, reason = &*banned.reason,
-            until_ms = banned.until_ms, "worker banned"
+            miner, worker, remote = %client.visitor.remote, is_of_source = banned.is_of_source,
+            reason = &*banned.reason, until_ms = banned.until_ms, "worker banned"
         );
-        self.metrics
-            .abuse
-            .bans_made
-            .with_label_values(&[WORKER])
-            .inc();
+        self.metrics.abuse.bans_made.of(WORKER).inc();
         if !banned.is_of_source && self.queue.try_send(reputation.clone()).is_err() {
             tracing::warn!(
-                miner = &*reputation.address,
-                worker = &*reputation.worker,
+                miner,
+                worker,
                 "too many bans at once: this one is known to this node only"
             );
         }
         let ip = client.visitor.remote.ip();
-        let (address, worker) = (&reputation.address, &reputation.worker);
-        let is_refused = self.blocked_addresses.worker_banned(ip, address, worker);
+        let is_refused = self.blocked_addresses.worker_banned(ip, miner, worker);
         self.tell_of_address(is_refused, ip);
     }
 
@@ -259,11 +233,7 @@ impl Bans {
                 .blocked(ip)
                 .map(|refused| refused.reason);
             tracing::warn!(%ip, reason, "IP address refused for some time");
-            self.metrics
-                .abuse
-                .bans_made
-                .with_label_values(&[ADDRESS])
-                .inc();
+            self.metrics.abuse.bans_made.of(ADDRESS).inc();
         }
     }
 
@@ -272,13 +242,12 @@ impl Bans {
         let now_ms = self.clock.now_ms();
         self.reputations.forget(now_ms);
         self.blocked_addresses.forget();
-        let gauge = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         let banned = self.reputations.all();
         let banned = banned.iter().filter(|one| one.banned().is_some()).count();
         let present = &self.metrics.abuse.bans;
-        present.with_label_values(&[WORKER]).set(gauge(banned));
+        present.with_label_values(&[WORKER]).set(level(banned));
         let refused = self.blocked_addresses.all_blocked().len();
-        present.with_label_values(&[ADDRESS]).set(gauge(refused));
+        present.with_label_values(&[ADDRESS]).set(level(refused));
     }
 }
 

@@ -15,6 +15,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::abuse::give_back;
 use crate::config::BanConfig;
 
 /// Most addresses that something is remembered of; further ones are not, until others are
@@ -28,39 +29,17 @@ const WORKERS_KEPT: usize = 64;
 pub(crate) const OF_WORKERS: &str = "several of its workers were banned";
 pub(crate) const OF_GARBAGE: &str = "many of its connections sent what no miner sends";
 
-/// Bounds of what is borne.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct BlockingRules {
-    /// How long an offence is remembered, from the first one on.
-    pub(crate) window: Duration,
-    /// Banned workers that are too many; 0: any number is borne.
-    pub(crate) workers: usize,
-    /// Connections with garbage that are too many; 0: any number is borne.
-    pub(crate) garbage: usize,
-    pub(crate) ban: Duration,
-}
-
-impl BlockingRules {
-    pub(crate) fn of(config: &BanConfig) -> Self {
-        Self {
-            window: Duration::from_millis(config.window_ms),
-            workers: config.workers_per_ip,
-            garbage: config.garbage_per_ip,
-            ban: Duration::from_millis(config.ip_duration_ms),
-        }
-    }
-}
-
 /// What was brought by each address, and the blocks that follow.
 pub(crate) struct BlockedAddresses {
-    rules: BlockingRules,
+    config: BanConfig,
     table: Mutex<HashMap<IpAddr, Record>>,
     /// Connections of each address that had a share accepted.
     good: Mutex<HashMap<IpAddr, usize>>,
 }
 
 struct Record {
-    first: Instant,
+    /// Offences are remembered for one window from the first one on.
+    remembered_until: Instant,
     /// By a hash of their names.
     workers: BTreeSet<u64>,
     garbage: usize,
@@ -75,9 +54,9 @@ pub(crate) struct BlockedAddress {
 }
 
 impl BlockedAddresses {
-    pub(crate) fn new(rules: BlockingRules) -> Self {
+    pub(crate) fn new(config: BanConfig) -> Self {
         Self {
-            rules,
+            config,
             table: Mutex::default(),
             good: Mutex::default(),
         }
@@ -86,7 +65,7 @@ impl BlockedAddresses {
     /// Notes that a worker was banned for what came from this address; returns whether the
     /// address is refused from now on.
     pub(crate) fn worker_banned(&self, ip: IpAddr, address: &str, worker: &str) -> bool {
-        let limit = self.rules.workers;
+        let limit = self.config.workers_per_ip;
         self.count_offence(source_of(ip), |record| {
             if record.workers.len() < WORKERS_KEPT.max(limit) {
                 record.workers.insert(hash_of(address, worker));
@@ -98,7 +77,7 @@ impl BlockedAddresses {
     /// Notes a connection that sent garbage before it was authorized; returns whether the address
     /// is refused from now on.
     pub(crate) fn garbage(&self, ip: IpAddr) -> bool {
-        let limit = self.rules.garbage;
+        let limit = self.config.garbage_per_ip;
         self.count_offence(source_of(ip), |record| {
             record.garbage = record.garbage.saturating_add(1);
             (record.garbage, limit, OF_GARBAGE)
@@ -116,15 +95,21 @@ impl BlockedAddresses {
         if table.len() >= ADDRESSES_MAX && !table.contains_key(&ip) {
             return false;
         }
-        let record = table.entry(ip).or_insert_with(|| Record::new(now));
-        if record.refused.is_none() && now >= record.first + self.rules.window {
-            *record = Record::new(now);
+        let fresh = || Record {
+            remembered_until: now + Duration::from_millis(self.config.window_ms),
+            workers: BTreeSet::new(),
+            garbage: 0,
+            refused: None,
+        };
+        let record = table.entry(ip).or_insert_with(fresh);
+        if record.refused.is_none() && now >= record.remembered_until {
+            *record = fresh();
         }
         let (count, limit, reason) = note(record);
         if limit == 0 || count < limit || count <= good || record.refused.is_some() {
             return false;
         }
-        let until = now + self.rules.ban;
+        let until = now + Duration::from_millis(self.config.ip_duration_ms);
         record.refused = Some(BlockedAddress { until, reason });
         true
     }
@@ -168,25 +153,19 @@ impl BlockedAddresses {
 
     /// A connection is gone; its last shares may be accepted later.
     pub(crate) fn good_left(&self, ip: IpAddr, presence: &Presence) {
-        let ip = source_of(ip);
         let mut good = self.good.lock();
-        let was_good = presence.get() == Presence::GOOD;
-        presence.set(Presence::LEFT);
-        if was_good && let Some(count) = good.get_mut(&ip) {
-            *count = count.saturating_sub(1);
-            if *count == 0 {
-                good.remove(&ip);
-            }
+        if presence.get() == Presence::GOOD {
+            give_back(&mut good, &source_of(ip));
         }
+        presence.set(Presence::LEFT);
     }
 
     /// Forgets what is over; to be called now and then.
     pub(crate) fn forget(&self) {
         let now = Instant::now();
-        let window = self.rules.window;
         self.table.lock().retain(|_, record| match &record.refused {
             Some(refused) => now < refused.until,
-            None => now < record.first + window,
+            None => now < record.remembered_until,
         });
     }
 }
@@ -206,17 +185,6 @@ impl Presence {
 
     fn set(&self, state: u8) {
         self.0.store(state, Ordering::Relaxed);
-    }
-}
-
-impl Record {
-    fn new(first: Instant) -> Self {
-        Self {
-            first,
-            workers: BTreeSet::new(),
-            garbage: 0,
-            refused: None,
-        }
     }
 }
 
@@ -244,12 +212,18 @@ pub(crate) fn source_of(ip: IpAddr) -> IpAddr {
 mod tests {
     use super::*;
 
-    const RULES: BlockingRules = BlockingRules {
-        window: Duration::from_secs(600),
-        workers: 3,
-        garbage: 4,
-        ban: Duration::from_secs(300),
-    };
+    const WINDOW_MS: u64 = 600_000;
+    const BAN_MS: u64 = 300_000;
+
+    fn addresses() -> BlockedAddresses {
+        BlockedAddresses::new(BanConfig {
+            window_ms: WINDOW_MS,
+            workers_per_ip: 3,
+            garbage_per_ip: 4,
+            ip_duration_ms: BAN_MS,
+            ..BanConfig::default()
+        })
+    }
 
     fn ip(text: &str) -> IpAddr {
         text.parse().unwrap()
@@ -257,88 +231,79 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_address_is_refused_after_several_workers_and_for_a_limited_time() {
-        let blocked_addresses = BlockedAddresses::new(RULES);
+        let addresses = addresses();
         let farm = ip("203.0.113.7");
-        assert!(!blocked_addresses.worker_banned(farm, "xet:a", "1"));
+        assert!(!addresses.worker_banned(farm, "xet:a", "1"));
         for _ in 0..5 {
-            assert!(
-                !blocked_addresses.worker_banned(farm, "xet:a", "2"),
-                "the same one"
-            );
+            assert!(!addresses.worker_banned(farm, "xet:a", "2"), "the same one");
         }
-        assert_eq!(blocked_addresses.blocked(farm), None);
-        assert!(blocked_addresses.worker_banned(farm, "xet:b", "2"));
-        assert_eq!(blocked_addresses.blocked(farm).unwrap().reason, OF_WORKERS);
+        assert_eq!(addresses.blocked(farm), None);
+        assert!(addresses.worker_banned(farm, "xet:b", "2"));
+        assert_eq!(addresses.blocked(farm).unwrap().reason, OF_WORKERS);
         assert!(
-            !blocked_addresses.worker_banned(farm, "xet:c", "2"),
+            !addresses.worker_banned(farm, "xet:c", "2"),
             "it is refused"
         );
-        assert_eq!(blocked_addresses.blocked(ip("203.0.113.8")), None);
-        assert_eq!(blocked_addresses.all_blocked().len(), 1);
+        assert_eq!(addresses.blocked(ip("203.0.113.8")), None);
+        assert_eq!(addresses.all_blocked().len(), 1);
 
-        tokio::time::advance(RULES.ban).await;
-        assert_eq!(blocked_addresses.blocked(farm), None);
-        blocked_addresses.forget();
-        assert!(blocked_addresses.table.lock().is_empty());
+        tokio::time::advance(Duration::from_millis(BAN_MS)).await;
+        assert_eq!(addresses.blocked(farm), None);
+        addresses.forget();
+        assert!(addresses.table.lock().is_empty());
         assert!(
-            !blocked_addresses.worker_banned(farm, "xet:a", "1"),
+            !addresses.worker_banned(farm, "xet:a", "1"),
             "it begins anew"
         );
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_farm_is_not_refused_for_a_few_of_its_machines() {
-        let blocked_addresses = BlockedAddresses::new(RULES);
+        let addresses = addresses();
         let farm = ip("203.0.113.7");
         let good: [Presence; 4] = Default::default();
         for presence in &good {
-            blocked_addresses.good_arrived(farm, presence);
-            blocked_addresses.good_arrived(farm, presence);
+            addresses.good_arrived(farm, presence);
+            addresses.good_arrived(farm, presence);
         }
         for worker in ["1", "2", "3", "4"] {
-            assert!(
-                !blocked_addresses.worker_banned(farm, "xet:a", worker),
-                "{worker}"
-            );
+            assert!(!addresses.worker_banned(farm, "xet:a", worker), "{worker}");
         }
         for presence in &good {
-            blocked_addresses.good_left(farm, presence);
-            blocked_addresses.good_arrived(farm, presence);
+            addresses.good_left(farm, presence);
+            addresses.good_arrived(farm, presence);
         }
-        assert!(blocked_addresses.good.lock().is_empty());
-        assert!(blocked_addresses.worker_banned(farm, "xet:a", "5"));
+        assert!(addresses.good.lock().is_empty());
+        assert!(addresses.worker_banned(farm, "xet:a", "5"));
     }
 
     #[tokio::test(start_paused = true)]
     async fn garbage_is_borne_for_a_while_and_lifting_forgets_it() {
-        let blocked_addresses = BlockedAddresses::new(RULES);
+        let addresses = addresses();
         let host = ip("2001:db8:0:1::1");
         for _ in 0..3 {
-            assert!(!blocked_addresses.garbage(host));
+            assert!(!addresses.garbage(host));
         }
-        tokio::time::advance(RULES.window).await;
+        tokio::time::advance(Duration::from_millis(WINDOW_MS)).await;
         for _ in 0..3 {
-            assert!(
-                !blocked_addresses.garbage(host),
-                "the first three are forgotten"
-            );
+            assert!(!addresses.garbage(host), "the first three are forgotten");
         }
         assert!(
-            blocked_addresses.garbage(ip("2001:db8:0:1:ffff::9")),
+            addresses.garbage(ip("2001:db8:0:1:ffff::9")),
             "the same /64"
         );
-        assert!(blocked_addresses.blocked(host).is_some());
-        assert_eq!(blocked_addresses.blocked(ip("2001:db8:0:2::1")), None);
-        assert!(blocked_addresses.lift(host) && !blocked_addresses.lift(host));
-        assert!(!blocked_addresses.garbage(host));
+        assert!(addresses.blocked(host).is_some());
+        assert_eq!(addresses.blocked(ip("2001:db8:0:2::1")), None);
+        assert!(addresses.lift(host) && !addresses.lift(host));
+        assert!(!addresses.garbage(host));
     }
 
     #[test]
     fn memory_is_bounded() {
-        let blocked_addresses = BlockedAddresses::new(RULES);
+        let addresses = addresses();
         for number in 0..ADDRESSES_MAX as u32 + 10 {
-            blocked_addresses.garbage(IpAddr::V4(number.into()));
+            addresses.garbage(IpAddr::V4(number.into()));
         }
-        assert_eq!(blocked_addresses.table.lock().len(), ADDRESSES_MAX);
+        assert_eq!(addresses.table.lock().len(), ADDRESSES_MAX);
     }
 }

@@ -6,6 +6,7 @@
 //! therefore come at once, and only whoever comes again and again is slowed down.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -14,12 +15,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
-use prometheus::IntCounterVec;
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
+use crate::abuse::give_back;
 use crate::config::StratumConfig;
+use crate::metrics::ByLabel;
 
 /// What counts as one network: hosts get such prefixes as a whole.
 const NETWORK_BITS_V4: u8 = 24;
@@ -64,7 +66,7 @@ pub(crate) struct ConnectionLimits {
     /// Nobody is let in any more.
     is_drained: AtomicBool,
     /// By rank: connections that were sent away to make room.
-    shed: IntCounterVec,
+    shed: ByLabel,
     open: Mutex<Open>,
 }
 
@@ -135,12 +137,10 @@ impl ConnectionLimits {
     pub(crate) fn new(
         config: &StratumConfig,
         blocked_addresses: Arc<BlockedAddresses>,
-        shed: IntCounterVec,
+        shed: ByLabel,
     ) -> Arc<Self> {
-        let (per_ip, per_network) = (
-            config.connections_per_ip_max,
-            config.connections_per_network_max,
-        );
+        let per_ip = config.connections_per_ip_max;
+        let per_network = config.connections_per_network_max;
         let rate = config.connects_per_minute_per_ip_max;
         let network_rate = rate.saturating_mul(NETWORK_RATE_FACTOR);
         Arc::new(Self {
@@ -149,14 +149,10 @@ impl ConnectionLimits {
             hall: (config.connections_max / HALL_PART).max(1),
             per_ip,
             per_network,
-            rate_of_ip: RateLimiter::keyed(quota(rate, per_ip, 1)),
-            rate_of_network: RateLimiter::keyed(quota(network_rate, per_network, 1)),
-            requests_of_ip: RateLimiter::keyed(quota(rate, per_ip, REQUESTS_PER_CONNECTION)),
-            requests_of_network: RateLimiter::keyed(quota(
-                network_rate,
-                per_network,
-                REQUESTS_PER_CONNECTION,
-            )),
+            rate_of_ip: limiter(rate, per_ip, 1),
+            rate_of_network: limiter(network_rate, per_network, 1),
+            requests_of_ip: limiter(rate, per_ip, REQUESTS_PER_CONNECTION),
+            requests_of_network: limiter(network_rate, per_network, REQUESTS_PER_CONNECTION),
             blocked_addresses,
             is_drained: AtomicBool::new(false),
             shed,
@@ -191,12 +187,11 @@ impl ConnectionLimits {
 
     fn take_place(self: &Arc<Self>, open: &mut Open) -> Result<Place, Refused> {
         if open.connections.taken() >= self.in_all {
-            let may_evict = open.connections.leaving() < LEAVING_MAX;
-            let evicted = may_evict
-                .then(|| open.connections.evict(self.hall))
-                .flatten();
-            let (rank, ticket) = evicted.ok_or(Refused::NodeFull)?;
-            self.shed.with_label_values(&[rank.label()]).inc();
+            if open.connections.leaving() >= LEAVING_MAX {
+                return Err(Refused::NodeFull);
+            }
+            let (rank, ticket) = open.connections.evict(self.hall).ok_or(Refused::NodeFull)?;
+            self.shed.of(rank.label()).inc();
             let message = rank.farewell().to_owned();
             ticket.dismissal.dismiss(SHED, message);
         }
@@ -233,10 +228,7 @@ impl ConnectionLimits {
         }
         let is_slow = self.rate_of_ip.check_key(&ip).is_ok()
             && self.rate_of_network.check_key(&network).is_ok();
-        match is_slow {
-            true => Ok(()),
-            false => Err(Refused::TooFast),
-        }
+        is_slow.then_some(()).ok_or(Refused::TooFast)
     }
 
     /// Whether nobody is let in any more.
@@ -322,15 +314,6 @@ impl Drop for Place {
     }
 }
 
-fn give_back<K: std::hash::Hash + Eq>(counts: &mut HashMap<K, usize>, key: &K) {
-    if let Some(count) = counts.get_mut(key) {
-        *count -= 1;
-        if *count == 0 {
-            counts.remove(key);
-        }
-    }
-}
-
 fn network_of(ip: IpAddr) -> IpNet {
     let bits = match ip {
         IpAddr::V4(_) => NETWORK_BITS_V4,
@@ -341,11 +324,14 @@ fn network_of(ip: IpAddr) -> IpNet {
 }
 
 /// As many at once as may be open, then so many a minute; `each` of them counts so often.
-fn quota(per_minute: u32, open_max: usize, each: u32) -> Quota {
+fn limiter<K>(per_minute: u32, open_max: usize, each: u32) -> DefaultKeyedRateLimiter<K>
+where
+    K: Hash + Eq + Clone,
+{
     let burst = u32::try_from(open_max).unwrap_or(u32::MAX).max(per_minute);
     let counted =
         |count: u32| NonZeroU32::new(count.saturating_mul(each)).unwrap_or(NonZeroU32::MIN);
-    Quota::per_minute(counted(per_minute)).allow_burst(counted(burst))
+    RateLimiter::keyed(Quota::per_minute(counted(per_minute)).allow_burst(counted(burst)))
 }
 
 #[cfg(test)]

@@ -88,11 +88,7 @@ impl Bans {
         };
         if is_lifted {
             tracing::info!(?who, "ban of this node lifted");
-            self.metrics
-                .abuse
-                .bans_lifted
-                .with_label_values(&[kind])
-                .inc();
+            self.metrics.abuse.bans_lifted.of(kind).inc();
         }
         is_lifted
     }

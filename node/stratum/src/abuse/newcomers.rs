@@ -9,13 +9,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prometheus::IntGauge;
 use raftpool_ledger::command::RejectReason;
 
 use crate::dialect::refusal::Refusal;
+use crate::metrics::level;
 
 /// Most IP addresses of which something is remembered.
 const SOURCES_MAX: usize = 1_024;
@@ -34,7 +34,7 @@ pub(crate) struct Entry<'a> {
 }
 
 /// What one node refused to one worker, and is in no ledger.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RefusedWorker {
     /// Name of the worker.
     pub worker: String,
@@ -51,13 +51,8 @@ pub struct RefusedWorker {
 }
 
 struct Newcomer {
-    address: Arc<str>,
-    worker: Arc<str>,
-    first_at_ms: u64,
-    last_at_ms: u64,
-    rejects: BTreeMap<RejectReason, u64>,
-    logins: BTreeMap<&'static str, u64>,
-    last_words: String,
+    address: String,
+    refused: RefusedWorker,
 }
 
 /// The workers of one IP address; whom something was refused last stands last.
@@ -99,19 +94,25 @@ impl Newcomers {
         words: &str,
         now_ms: u64,
     ) {
-        self.note(entry, words, now_ms, |newcomer| {
-            *newcomer.rejects.entry(reason).or_default() += 1;
+        self.note(entry, words, now_ms, |refused| {
+            *refused.rejects.entry(reason).or_default() += 1;
         });
     }
 
     /// Notes a refused login.
     pub(crate) fn note_login(&self, entry: Entry<'_>, refusal: &Refusal, now_ms: u64) {
-        self.note(entry, &refusal.message, now_ms, |newcomer| {
-            *newcomer.logins.entry(refusal.kind.label()).or_default() += 1;
+        self.note(entry, &refusal.message, now_ms, |refused| {
+            *refused.logins.entry(refusal.kind.label()).or_default() += 1;
         });
     }
 
-    fn note(&self, entry: Entry<'_>, words: &str, now_ms: u64, count: impl FnOnce(&mut Newcomer)) {
+    fn note(
+        &self,
+        entry: Entry<'_>,
+        words: &str,
+        now_ms: u64,
+        count: impl FnOnce(&mut RefusedWorker),
+    ) {
         let mut table = self.table.lock();
         let mut is_more = false;
         let workers = &mut table.source(entry.source).workers;
@@ -126,12 +127,12 @@ impl Newcomers {
                 Newcomer::new(&entry, now_ms)
             }
         };
-        count(&mut newcomer);
-        newcomer.last_at_ms = now_ms;
-        words.clone_into(&mut newcomer.last_words);
+        count(&mut newcomer.refused);
+        newcomer.refused.last_at_ms = now_ms;
+        words.clone_into(&mut newcomer.refused.last_words);
         workers.push(newcomer);
         table.workers += usize::from(is_more);
-        self.tell(&table);
+        self.remembered.set(level(table.workers));
     }
 
     /// Forgets a worker, because the ledger knows it now; the shares it was refused.
@@ -146,20 +147,20 @@ impl Newcomers {
         let newcomer = source.workers.remove(place);
         table.workers -= 1;
         table.drop_empty(entry.source);
-        self.tell(&table);
-        newcomer.rejects
+        self.remembered.set(level(table.workers));
+        newcomer.refused.rejects
     }
 
     /// What was refused to the workers of a miner, by name.
     pub(crate) fn of(&self, address: &str) -> Vec<RefusedWorker> {
-        let mut found: BTreeMap<Arc<str>, RefusedWorker> = BTreeMap::new();
+        let mut found = BTreeMap::new();
         let table = self.table.lock();
         let all = table.sources.values().flat_map(|source| &source.workers);
-        for newcomer in all.filter(|one| &*one.address == address) {
+        for Newcomer { refused, .. } in all.filter(|one| one.address == address) {
             found
-                .entry(newcomer.worker.clone())
-                .and_modify(|one| newcomer.add_to(one))
-                .or_insert_with(|| newcomer.show());
+                .entry(refused.worker.clone())
+                .and_modify(|sum| refused.add_to(sum))
+                .or_insert_with(|| refused.clone());
         }
         found.into_values().collect()
     }
@@ -171,7 +172,7 @@ impl Newcomers {
         for ip in sources {
             if let Some(source) = table.sources.get_mut(&ip) {
                 let is_recent =
-                    |one: &Newcomer| now_ms.saturating_sub(one.last_at_ms) < REMEMBERED_MS;
+                    |one: &Newcomer| now_ms.saturating_sub(one.refused.last_at_ms) < REMEMBERED_MS;
                 let before = source.workers.len();
                 source.workers.retain(is_recent);
                 let gone = before - source.workers.len();
@@ -179,12 +180,7 @@ impl Newcomers {
             }
             table.drop_empty(ip);
         }
-        self.tell(&table);
-    }
-
-    fn tell(&self, table: &Table) {
-        let workers = i64::try_from(table.workers).unwrap_or(i64::MAX);
-        self.remembered.set(workers);
+        self.remembered.set(level(table.workers));
     }
 }
 
@@ -220,30 +216,20 @@ impl Newcomer {
     fn new(entry: &Entry<'_>, now_ms: u64) -> Self {
         Self {
             address: entry.address.into(),
-            worker: entry.worker.into(),
-            first_at_ms: now_ms,
-            last_at_ms: now_ms,
-            rejects: BTreeMap::new(),
-            logins: BTreeMap::new(),
-            last_words: String::new(),
+            refused: RefusedWorker {
+                worker: entry.worker.into(),
+                first_at_ms: now_ms,
+                ..RefusedWorker::default()
+            },
         }
     }
 
     fn is(&self, entry: &Entry<'_>) -> bool {
-        &*self.address == entry.address && &*self.worker == entry.worker
+        self.address == entry.address && self.refused.worker == entry.worker
     }
+}
 
-    fn show(&self) -> RefusedWorker {
-        RefusedWorker {
-            worker: self.worker.to_string(),
-            first_at_ms: self.first_at_ms,
-            last_at_ms: self.last_at_ms,
-            rejects: self.rejects.clone(),
-            logins: self.logins.clone(),
-            last_words: self.last_words.clone(),
-        }
-    }
-
+impl RefusedWorker {
     /// The same worker from another IP address.
     fn add_to(&self, sum: &mut RefusedWorker) {
         for (reason, count) in &self.rejects {
@@ -268,12 +254,11 @@ mod tests {
         Newcomers::new(IntGauge::new("workers", "of a test").unwrap())
     }
 
-    fn entry(host: u32, address: &'static str, worker: &str) -> Entry<'static> {
+    fn entry<'a>(host: u32, address: &'a str, worker: &'a str) -> Entry<'a> {
         Entry {
             source: IpAddr::from(host.to_be_bytes()),
             address,
-            // A test's names may stay.
-            worker: Box::leak(worker.to_owned().into_boxed_str()),
+            worker,
         }
     }
 

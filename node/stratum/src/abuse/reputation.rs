@@ -44,15 +44,14 @@ struct Window {
 }
 
 impl Window {
-    fn slide_to(&mut self, slot: u64) {
-        if slot <= self.newest {
-            return;
-        }
-        let passed = slot - self.newest;
+    /// Slides on to a slot, and returns the counts of the newest one.
+    fn slide_to(&mut self, slot: u64) -> &mut Counts {
+        let passed = slot.saturating_sub(self.newest);
         for step in 1..=passed.min(SLOTS as u64) {
             self.slots[place(self.newest.saturating_add(step))] = Counts::default();
         }
-        self.newest = slot;
+        self.newest += passed;
+        &mut self.slots[place(self.newest)]
     }
 
     fn sum(&self) -> Counts {
@@ -111,22 +110,9 @@ impl SlotClock {
 }
 
 impl Reputation {
-    fn new((address, worker): Key, source: IpAddr, clock: SlotClock, ban: Option<Banned>) -> Self {
-        Self {
-            address,
-            worker,
-            source,
-            window: Mutex::default(),
-            ban: watch::Sender::new(ban),
-            clock,
-        }
-    }
-
     pub(crate) fn note_accepted(&self, difficulty: u64) {
         let mut window = self.window.lock();
-        window.slide_to(self.clock.now());
-        let slot = place(window.newest);
-        let counts = &mut window.slots[slot];
+        let counts = window.slide_to(self.clock.now());
         counts.accepted += 1;
         counts.work = counts.work.saturating_add(difficulty);
     }
@@ -134,9 +120,7 @@ impl Reputation {
     /// Counts a bad share; returns the counts with it.
     pub(crate) fn note_bad(&self) -> Counts {
         let mut window = self.window.lock();
-        window.slide_to(self.clock.now());
-        let slot = place(window.newest);
-        window.slots[slot].bad += 1;
+        window.slide_to(self.clock.now()).bad += 1;
         window.sum()
     }
 
@@ -248,7 +232,14 @@ impl Reputations {
         let ban = of_worker
             .iter()
             .find_map(|one| one.banned().filter(is_whole));
-        let reputation = Arc::new(Reputation::new(key.clone(), source, self.clock, ban));
+        let reputation = Arc::new(Reputation {
+            address: key.0.clone(),
+            worker: key.1.clone(),
+            source,
+            window: Mutex::default(),
+            ban: watch::Sender::new(ban),
+            clock: self.clock,
+        });
         if known.count < REPUTATIONS_MAX {
             known.count += 1;
             known
@@ -290,11 +281,6 @@ impl Reputations {
         });
         known.count = count;
     }
-
-    #[cfg(test)]
-    fn len(&self) -> usize {
-        self.known.lock().count
-    }
 }
 
 #[cfg(test)]
@@ -318,18 +304,16 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_window_slides_and_is_shared_by_all_connections_of_a_worker() {
         let reputations = Reputations::new(WINDOW);
+        let counts = |accepted, work, bad| Counts {
+            accepted,
+            work,
+            bad,
+        };
         let first = reputations.of("xet:a", "rig", HOME);
         first.note_accepted(7);
         first.note_bad();
         let second = reputations.of("xet:a", "rig", HOME);
-        assert_eq!(
-            second.note_bad(),
-            Counts {
-                accepted: 1,
-                work: 7,
-                bad: 2
-            }
-        );
+        assert_eq!(second.note_bad(), counts(1, 7, 2));
         assert_eq!(
             reputations.of("xet:a", "other", HOME).counts(),
             Counts::default()
@@ -337,23 +321,9 @@ mod tests {
 
         tokio::time::advance(Duration::from_secs(540)).await;
         second.note_accepted(7);
-        assert_eq!(
-            first.counts(),
-            Counts {
-                accepted: 2,
-                work: 14,
-                bad: 2
-            }
-        );
+        assert_eq!(first.counts(), counts(2, 14, 2));
         tokio::time::advance(Duration::from_secs(60)).await;
-        assert_eq!(
-            first.counts(),
-            Counts {
-                accepted: 1,
-                work: 7,
-                bad: 0
-            }
-        );
+        assert_eq!(first.counts(), counts(1, 7, 0));
         tokio::time::advance(Duration::from_secs(6_000)).await;
         assert_eq!(first.counts(), Counts::default());
     }
@@ -365,7 +335,7 @@ mod tests {
         reputations.of("xet:a", "good", HOME).note_accepted(7);
         let present = reputations.of("xet:a", "present", HOME);
         reputations.forget(0);
-        assert_eq!(reputations.len(), 2);
+        assert_eq!(reputations.known.lock().count, 2);
         assert_eq!(reputations.of("xet:a", "bad", HOME).counts().bad, 1);
         assert!(Arc::ptr_eq(
             &reputations.of("xet:a", "present", HOME),
@@ -375,7 +345,7 @@ mod tests {
         tokio::time::advance(WINDOW).await;
         drop(present);
         reputations.forget(0);
-        assert_eq!(reputations.len(), 0);
+        assert_eq!(reputations.known.lock().count, 0);
     }
 
     #[tokio::test(start_paused = true)]

@@ -19,23 +19,10 @@ const NEARLY_FULL: &str =
     "the node is nearly full and keeps its last places for known workers, use another node";
 const BUSY: &str = "the node checks as many shares as it can and lets only known workers in for now, use another node";
 
-/// How many shares wait for a verifier.
-#[derive(Debug, Default)]
-pub(crate) struct Load(AtomicUsize);
-
-impl Load {
-    pub(crate) fn set(&self, waiting: usize) {
-        self.0.store(waiting, Ordering::Relaxed);
-    }
-
-    fn get(&self) -> usize {
-        self.0.load(Ordering::Relaxed)
-    }
-}
-
 /// Decides who is let in.
 pub(crate) struct Shedding {
-    pub(crate) load: Arc<Load>,
+    /// How many shares wait for a verifier.
+    pub(crate) load: Arc<AtomicUsize>,
     /// Most shares that may wait for a verifier.
     pub(crate) queue_max: usize,
     pub(crate) metrics: Metrics,
@@ -45,7 +32,8 @@ impl Shedding {
     /// What a worker is told that has to go elsewhere; otherwise it may keep its place.
     pub(crate) fn refusal(&self, is_known: bool, ticket: &Ticket) -> Option<Refusal> {
         let (part, of) = BUSY_PARTS;
-        let is_busy = self.load.get().saturating_mul(of) > self.queue_max.saturating_mul(part);
+        let load = self.load.load(Ordering::Relaxed);
+        let is_busy = load.saturating_mul(of) > self.queue_max.saturating_mul(part);
         let (label, message) = if is_busy && !is_known {
             ("verification", BUSY)
         } else if !ticket.settle(is_known) {
@@ -53,7 +41,7 @@ impl Shedding {
         } else {
             return None;
         };
-        self.metrics.abuse.shed.with_label_values(&[label]).inc();
+        self.metrics.abuse.shed.of(label).inc();
         let refusal = Refusal::other(message).of_kind(RefusalKind::Shed);
         Some(refusal.and_close(SHED))
     }

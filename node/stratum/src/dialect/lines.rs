@@ -8,7 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use bytes::{Buf, BytesMut};
+use bytes::BytesMut;
 use futures_util::StreamExt;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
@@ -108,11 +108,8 @@ fn text_of(line: &[u8]) -> Result<String, Unread> {
     let is_message =
         line.trim_ascii_start().starts_with(b"{") || line.windows(2).any(|pair| pair == b"~{");
     let is_whole = is_message && line.trim_ascii_end().ends_with(b"}");
-    match is_whole
-        && !line
-            .iter()
-            .any(|byte| byte.is_ascii_control() && *byte != b'\t')
-    {
+    let is_control = |byte: &u8| byte.is_ascii_control() && *byte != b'\t';
+    match is_whole && !line.iter().any(is_control) {
         true => Ok(line.iter().copied().map(char::from).collect()),
         false => Err(Unread::Binary),
     }
@@ -159,12 +156,6 @@ impl<S: AsyncRead> Lines<S> {
         }
         self.session.line(line, context, &mut self.out)
     }
-
-    /// How the miner must get its lines, if not as they come.
-    fn pacing(&self) -> Option<LinePacing> {
-        let agent = self.client.agent.get()?;
-        loses_lines(agent).then(|| self.session.pacing())
-    }
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Lines<S> {
@@ -173,9 +164,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Lines<S> {
             return Ok(());
         }
         let stream = self.lines.get_mut();
-        while self.out.has_remaining() {
-            stream.write_all_buf(&mut self.out).await?;
-        }
+        stream.write_all_buf(&mut self.out).await?;
         stream.flush().await?;
         if self.out.capacity() > WRITE_BYTES_KEPT {
             self.out = BytesMut::new();
@@ -199,9 +188,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin + Send> Dialect for Lines<S> {
         let (message, reason) = match line {
             Ok(line) => {
                 let next = self.line(&line, context);
-                if self.paced.is_none() {
-                    let pacing = self.pacing();
-                    self.paced = pacing.map(|pacing| PacedLines::new(pacing, Instant::now()));
+                let agent = self.client.agent.get();
+                if self.paced.is_none() && agent.is_some_and(|agent| loses_lines(agent)) {
+                    self.paced = Some(PacedLines::new(self.session.pacing(), Instant::now()));
                 }
                 return next;
             }

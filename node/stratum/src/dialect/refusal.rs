@@ -26,9 +26,7 @@ impl Refusal {
     pub(crate) fn unauthorized(message: impl Into<String>) -> Self {
         Self {
             code: 24,
-            message: message.into(),
-            closes: None,
-            kind: RefusalKind::Other,
+            ..Self::other(message)
         }
     }
 
@@ -62,9 +60,7 @@ impl Refusal {
         };
         Self {
             code,
-            message: message.into(),
-            closes: None,
-            kind: RefusalKind::Other,
+            ..Self::other(message)
         }
     }
 }

@@ -77,8 +77,6 @@ pub(crate) struct Authorizer {
 
 /// What is known of who asks, before it is decided whether there is work for it.
 struct Known {
-    login: Login,
-    address: String,
     settings: Settings,
     worker: Option<Worker>,
     /// What is known of it under the name it had before names got marks; only if there is no other.
@@ -98,42 +96,31 @@ impl Authorizer {
         visitor: &Visitor,
     ) -> Result<Grant, Refusal> {
         let (login, address) = self.read(user, worker, password)?;
-        let named = (address.clone(), login.worker.clone());
-        let granted = self.grant(login, address, visitor);
-        if let Err(refusal) = &granted {
-            let (address, worker) = named;
-            let entry = Entry {
-                source: source_of(visitor.remote.ip()),
-                address: &address,
-                worker: &worker,
-            };
-            let now_ms = self.bans.now_ms();
-            self.newcomers.note_login(entry, refusal, now_ms);
-        }
-        granted
+        self.grant(&login, &address, visitor)
+            .inspect_err(|refusal| {
+                let entry = Entry {
+                    source: source_of(visitor.remote.ip()),
+                    address: &address,
+                    worker: &login.worker,
+                };
+                let now_ms = self.bans.now_ms();
+                self.newcomers.note_login(entry, refusal, now_ms);
+            })
     }
 
-    fn grant(&self, login: Login, address: String, visitor: &Visitor) -> Result<Grant, Refusal> {
+    fn grant(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Grant, Refusal> {
         let known = self.look_up(login, address, visitor)?;
-        let Known {
-            mut login,
-            address,
-            settings,
-            worker,
-            former,
-            pass,
-            reputation,
-        } = known;
-        let scheme = choose_scheme(login.scheme, &settings)?;
+        let (worker, former) = (known.worker, known.former);
+        let scheme = choose_scheme(login.scheme, &known.settings)?;
         let is_known = worker.is_some() || former.is_some();
         if let Some(refusal) = self.shedding.refusal(is_known, &visitor.ticket) {
             return Err(refusal);
         }
         let stored_difficulty = worker.map(|worker| worker.difficulty);
         let last_difficulty = stored_difficulty.or(former.map(|worker| worker.difficulty));
-        let vardiff = self.start(&login, last_difficulty, &visitor.port_options);
-        let mut remarks = std::mem::take(&mut login.remarks);
-        remarks.extend(out_of_bounds(&login, &vardiff));
+        let vardiff = self.start(login, last_difficulty, &visitor.port_options);
+        let mut remarks = login.remarks.clone();
+        remarks.extend(out_of_bounds(login, &vardiff));
         Ok(Grant {
             account: Account {
                 address: address.into(),
@@ -142,8 +129,8 @@ impl Authorizer {
             },
             vardiff,
             stored_difficulty,
-            pass,
-            reputation,
+            pass: known.pass,
+            reputation: known.reputation,
             remarks,
         })
     }
@@ -163,7 +150,7 @@ impl Authorizer {
         client: &Client,
         present: &Account,
     ) -> Result<Vec<String>, Refusal> {
-        let (mut login, address) = self.read(user, worker, password)?;
+        let (login, address) = self.read(user, worker, password)?;
         if address != *present.address {
             return Err(Refusal::unauthorized(OTHER_ADDRESS).of_kind(RefusalKind::Again));
         }
@@ -185,12 +172,11 @@ impl Authorizer {
                 return other_terms("difficulty");
             }
         }
-        let mut remarks = std::mem::take(&mut login.remarks);
+        self.look_up(&login, &address, &client.visitor)?;
         if login.worker != *present.worker {
-            remarks = vec![one_rig(&login.worker, present)];
+            return Ok(vec![one_rig(&login.worker, present)]);
         }
-        self.look_up(login, address, &client.visitor)?;
-        Ok(remarks)
+        Ok(login.remarks)
     }
 
     /// Looks at the user name a share came under, if it was one with an address. Returns what the
@@ -229,45 +215,39 @@ impl Authorizer {
     }
 
     /// Asks the books who somebody is, and refuses whose token or ban keeps them out.
-    fn look_up(&self, login: Login, address: String, visitor: &Visitor) -> Result<Known, Refusal> {
+    fn look_up(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Known, Refusal> {
         // Before the ledger is read, so that a ban is either read there or told to it later.
         let source = source_of(visitor.remote.ip());
-        let reputation = self.bans.reputation(&address, &login.worker, source);
+        let reputation = self.bans.reputations.of(address, &login.worker, source);
         let now_ms = self.bans.now_ms();
         let query = cluster::read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
-            let worker = view.worker(&address, &login.worker)?;
+            let worker = view.worker(address, &login.worker)?;
             let former = match (&worker, &login.former_worker) {
-                (None, Some(name)) => view.worker(&address, name)?,
+                (None, Some(name)) => view.worker(address, name)?,
                 _ => None,
             };
             Ok((
                 view.settings()?,
                 (worker, former),
-                view.gate(&address)?,
+                view.gate(address)?,
                 view.tokens_changed_index()?,
-                view.ban(&address, &login.worker, now_ms)?,
+                view.ban(address, &login.worker, now_ms)?,
             ))
         });
+        let unavailable = |message| Refusal::other(message).of_kind(RefusalKind::Unavailable);
         let (settings, (worker, former), gate, tokens_index, ban) = query.map_err(|error| {
-            tracing::error!(
-                error = &error as &dyn std::error::Error,
-                "read a worker's standing"
-            );
-            Refusal::other("the pool cannot read its books, try again later")
-                .of_kind(RefusalKind::Unavailable)
+            let error = &error as &dyn std::error::Error;
+            tracing::error!(error, "read a worker's standing");
+            unavailable("the pool cannot read its books, try again later")
         })?;
-        let settings = settings.ok_or_else(|| {
-            Refusal::other("the pool is not set up yet, try again later")
-                .of_kind(RefusalKind::Unavailable)
-        })?;
-        let pass = self.gatekeeper.admit(&login, &gate, tokens_index)?;
+        let settings =
+            settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
+        let pass = self.gatekeeper.admit(login, &gate, tokens_index)?;
         if let Some(refusal) = self.bans.refusal(&reputation, ban) {
             return Err(refusal);
         }
         Ok(Known {
-            login,
-            address,
             settings,
             worker,
             former,

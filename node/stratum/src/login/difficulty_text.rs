@@ -77,13 +77,7 @@ fn split(number: &str) -> Option<(String, &str)> {
         (0, 1) => true,
         (1, 0) => !are_thousands(number, ','),
         (0, _) | (_, 0) => false,
-        _ => {
-            count(if number[*last..].starts_with(',') {
-                ','
-            } else {
-                '.'
-            }) == 1
-        }
+        _ => number.matches(&number[*last..=*last]).count() == 1,
     });
     let (whole, decimals) = match decimal {
         Some(place) => (&number[..place], &number[place + 1..]),

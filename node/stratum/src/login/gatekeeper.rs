@@ -89,8 +89,7 @@ impl Gatekeeper {
                 checked_index: AtomicU64::new(changed_index),
             }),
             Err(problem) => {
-                let refused = &self.metrics.tokens_refused;
-                refused.with_label_values(&[problem.name()]).inc();
+                self.metrics.tokens_refused.of(problem.name()).inc();
                 Err(Refusal::unauthorized(problem.to_string()).of_kind(RefusalKind::Token))
             }
         }
@@ -98,8 +97,8 @@ impl Gatekeeper {
 
     /// Notes that somebody was not let in; returns whether that was once too often.
     pub(crate) fn note_refusal(&self, remote: SocketAddr, refusal: &Refusal) -> bool {
-        self.count(refusal.kind);
         let (reason, detail) = (refusal.kind.label(), &*refusal.message);
+        self.metrics.abuse.refusals.of(reason).inc();
         let is_patient = self.refusals.check_key(&source_of(remote.ip())).is_ok();
         if is_patient {
             tracing::info!(%remote, reason, detail, "authorization refused");
@@ -111,8 +110,8 @@ impl Gatekeeper {
 
     /// Notes that something else than authorizing or a share was refused.
     pub(crate) fn note_refused_request(&self, remote: SocketAddr, kind: RefusalKind, detail: &str) {
-        self.count(kind);
         let reason = kind.label();
+        self.metrics.abuse.refusals.of(reason).inc();
         let is_rare = self.requests.check_key(&source_of(remote.ip())).is_ok();
         if is_rare {
             tracing::info!(%remote, reason, detail, "request refused");
@@ -123,13 +122,9 @@ impl Gatekeeper {
 
     /// Tells the operator what is wrong between a proxy and a listener.
     pub(crate) fn note_proxy(&self, proxy: SocketAddr, problem: &Problem) {
-        let Problem {
-            reason,
-            to_operator,
-            ..
-        } = *problem;
+        let (reason, detail) = (problem.reason, problem.to_operator);
         if self.proxies.check_key(&source_of(proxy.ip())).is_ok() {
-            tracing::warn!(%proxy, reason, detail = to_operator, "miners behind a proxy get no work");
+            tracing::warn!(%proxy, reason, detail, "miners behind a proxy get no work");
         }
     }
 
@@ -138,11 +133,6 @@ impl Gatekeeper {
         if self.requests.check_key(&source_of(remote.ip())).is_ok() {
             tracing::info!(%remote, remark, "a miner was understood otherwise than it wrote");
         }
-    }
-
-    fn count(&self, kind: RefusalKind) {
-        let refusals = &self.metrics.abuse.refusals;
-        refusals.with_label_values(&[kind.label()]).inc();
     }
 
     /// Forgets addresses that have not been refused for long; to be called now and then.
@@ -156,19 +146,11 @@ impl Gatekeeper {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    struct Still;
-
-    impl Clock for Still {
-        fn now_ms(&self) -> u64 {
-            0
-        }
-    }
+    use crate::testing::{Still, metrics};
 
     #[test]
     fn a_host_of_ipv6_gets_no_more_patience_by_changing_its_address() {
-        let metrics = Metrics::register(&prometheus::Registry::new()).unwrap();
-        let gatekeeper = Gatekeeper::new(Arc::new(Still), metrics);
+        let gatekeeper = Gatekeeper::new(Arc::new(Still), metrics());
         let refusal = Refusal::unauthorized("test");
         let is_too_often = |number: u16, subnet: u16| {
             let ip = IpAddr::from([0x2001, 0xdb8, 0, subnet, 0, 0, 0, number]);

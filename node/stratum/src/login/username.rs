@@ -21,7 +21,7 @@ pub(crate) const DEFAULT_WORKER: &str = "default";
 const REMARKS_MAX: usize = 3;
 
 /// What a miner said about itself, before any of it is checked against the chain or the ledger.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Login {
     /// Not yet checked.
     pub(crate) address: String,
@@ -51,13 +51,7 @@ pub(crate) fn parse(
     let (address, behind) = split_user(user);
     let mut login = Login {
         address: address.to_owned(),
-        worker: String::new(),
-        former_worker: None,
-        fixed_difficulty: None,
-        starting_difficulty: None,
-        scheme: None,
-        token_hash: None,
-        remarks: Vec::new(),
+        ..Login::default()
     };
     if login.address.is_empty() {
         let problem = "the user name must begin with the address to pay";

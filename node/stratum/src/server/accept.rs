@@ -79,7 +79,7 @@ impl Accept {
     fn take(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.context.limits;
         // A proxy brings many; each is counted once it is known who it is.
-        let admitted = match self.port.is_proxy(remote) {
+        let admitted = match self.port.listener.is_proxy(remote.ip()) {
             true => limits.admit(),
             false => limits.admit_from(remote.ip()),
         };
@@ -128,12 +128,8 @@ impl Accept {
             Ok(arrived) => arrived,
             Err(rejected) => {
                 // Behind a proxy it is not known yet whose connection this was.
-                if !self.port.is_proxy(socket) {
+                if !self.port.listener.is_proxy(socket.ip()) {
                     self.context.bans.note_garbage(socket.ip(), rejected.reason);
-                }
-                if let Some(problem) = proxy_header::problem_of(rejected.reason) {
-                    let gatekeeper = &self.context.gatekeeper;
-                    gatekeeper.note_proxy(socket, problem);
                 }
                 self.context.count_disconnect(socket, rejected.reason);
                 return self.port.tell_rejected(rejected).await;
@@ -147,17 +143,12 @@ impl Accept {
             return;
         }
         let protection = if arrived.is_encrypted { "tls" } else { "plain" };
-        let metrics = &self.context.metrics;
-        metrics.arrivals.with_label_values(&[protection]).inc();
+        self.context.metrics.arrivals.of(protection).inc();
         match &self.http {
             Some(http) => {
                 let remote = arrived.remote;
                 if let Err(reason) = http.serve(arrived, place, hello_until).await {
                     self.context.count_disconnect(remote, reason);
-                    if let Some(problem) = proxy_header::problem_of(reason) {
-                        let gatekeeper = &self.context.gatekeeper;
-                        gatekeeper.note_proxy(remote, problem);
-                    }
                 }
             }
             None => self.serve_lines(arrived, place, hello_until).await,
@@ -165,28 +156,16 @@ impl Accept {
     }
 
     async fn serve_lines(self, arrived: Arrived, place: Place, hello_until: Instant) {
-        let Arrived {
-            stream,
-            remote,
-            is_encrypted,
-        } = arrived;
-        let Self {
-            context,
-            port,
-            drain,
-            ..
-        } = self;
-        let speaks = port.listener.speaks;
         let visitor = Visitor {
-            remote,
-            is_encrypted,
-            port_options: port.port_options.clone(),
+            remote: arrived.remote,
+            is_encrypted: arrived.is_encrypted,
+            port_options: self.port.port_options.clone(),
             ticket: place.ticket().clone(),
         };
-        let line_bytes_max = context.line_bytes_max;
-        let open = |client: &Arc<Client>| Lines::new(stream, client, speaks, line_bytes_max);
-        context
-            .serve_client(visitor, place, drain, hello_until, open)
+        let (speaks, bytes_max) = (self.port.listener.speaks, self.context.line_bytes_max);
+        let open = |client: &Arc<Client>| Lines::new(arrived.stream, client, speaks, bytes_max);
+        self.context
+            .serve_client(visitor, place, self.drain, hello_until, open)
             .await;
     }
 }
@@ -194,7 +173,10 @@ impl Accept {
 impl Context {
     /// Notes the end of a connection that was never served.
     fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
-        self.metrics.disconnects.with_label_values(&[reason]).inc();
+        if let Some(problem) = proxy_header::problem_of(reason) {
+            self.gatekeeper.note_proxy(remote, problem);
+        }
+        self.metrics.disconnects.of(reason).inc();
         tracing::debug!(%remote, reason, "connection closed before its first words");
     }
 }

@@ -103,10 +103,6 @@ impl Rejected {
 }
 
 impl Port {
-    pub(crate) fn is_proxy(&self, remote: SocketAddr) -> bool {
-        self.listener.is_proxy(remote.ip())
-    }
-
     /// Gets a connection ready, unless something comes first that ends it.
     ///
     /// # Errors
@@ -157,7 +153,7 @@ impl Port {
         stream: &mut TcpStream,
         socket: SocketAddr,
     ) -> Result<(SocketAddr, bool), Unready> {
-        let remote = match self.is_proxy(socket) {
+        let remote = match self.listener.is_proxy(socket.ip()) {
             true => proxy_header::read(stream).await.map_err(proxy_failure)?,
             false => None,
         };

@@ -153,34 +153,15 @@ impl Material {
     fn read(certificate: &Path, key: &Path) -> Result<Self, CertificateError> {
         // Before the files are read: a change in between is then seen by the next look.
         let stamp = stamp(certificate, key);
-        let unusable = |path: &Path, what: &'static str, problem: String| {
-            Err(CertificateError::Unusable {
-                path: path.into(),
-                what,
-                problem,
-            })
+        let unusable = |path: &Path, what, problem: String| CertificateError::Unusable {
+            path: path.into(),
+            what,
+            problem,
         };
-        let chain_pem = read(certificate)?;
-        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&chain_pem).collect();
-        let chain = match chain {
-            Err(error) => return unusable(certificate, "certificate", error.to_string()),
-            Ok(chain) if chain.is_empty() => {
-                let problem = "no PEM block of a certificate".to_owned();
-                return unusable(certificate, "certificate", problem);
-            }
-            Ok(chain) => chain,
-        };
-        let expires_at_ms = match X509Certificate::from_der(&chain[0]) {
-            Err(error) => return unusable(certificate, "certificate", error.to_string()),
-            Ok((_, parsed)) => {
-                let seconds = parsed.validity().not_after.timestamp();
-                u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000)
-            }
-        };
-        let private = match PrivateKeyDer::from_pem_slice(&read(key)?) {
-            Err(error) => return unusable(key, "private key", error.to_string()),
-            Ok(private) => private,
-        };
+        let (chain, expires_at_ms) = read_chain(&read(certificate)?)
+            .map_err(|problem| unusable(certificate, "certificate", problem))?;
+        let private = PrivateKeyDer::from_pem_slice(&read(key)?)
+            .map_err(|error| unusable(key, "private key", error.to_string()))?;
         let certified = CertifiedKey::from_der(chain, private, &ring::default_provider());
         let certified = certified.map_err(|source| CertificateError::Mismatch {
             certificate: certificate.into(),
@@ -193,6 +174,16 @@ impl Material {
             stamp,
         })
     }
+}
+
+/// The certificates in a PEM text and when the first one expires, or what is wrong with it.
+fn read_chain(pem: &[u8]) -> Result<(Vec<CertificateDer<'static>>, u64), String> {
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
+    let chain = chain.map_err(|error| error.to_string())?;
+    let first = chain.first().ok_or("no PEM block of a certificate")?;
+    let (_, parsed) = X509Certificate::from_der(first).map_err(|error| error.to_string())?;
+    let seconds = u64::try_from(parsed.validity().not_after.timestamp()).unwrap_or(0);
+    Ok((chain, seconds.saturating_mul(1_000)))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CertificateError> {

@@ -39,7 +39,7 @@ impl Times {
         Self {
             idle: Duration::from_millis(config.idle_timeout_ms),
             ping: Duration::from_millis(config.ping_interval_ms),
-            write: config.write_timeout(),
+            write: Duration::from_millis(config.write_timeout_ms),
             drain: Duration::from_millis(config.drain_ms),
             stranger: Duration::from_secs(1) / config.stranger_requests_per_second.max(1),
         }

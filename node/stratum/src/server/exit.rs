@@ -53,7 +53,7 @@ impl MinersExit {
     /// pool's name or a list of pools to come back to.
     pub async fn let_go(&self, over: Duration) {
         let started = Instant::now();
-        let mut staying: VecDeque<_> = self.clients().into();
+        let mut staying: VecDeque<_> = self.context.clients_in_order().into();
         let all = staying.len();
         let mut ticks = tokio::time::interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -69,18 +69,13 @@ impl MinersExit {
                 continue;
             }
             // Some were on their way in when the server closed.
-            self.clients().iter().for_each(|client| dismiss(client));
+            for client in self.context.clients_in_order() {
+                dismiss(&client);
+            }
             if self.connections() == 0 {
                 return;
             }
         }
-    }
-
-    /// Every connection, in order of connecting.
-    fn clients(&self) -> Vec<Arc<Client>> {
-        let mut clients: Vec<_> = self.context.clients.lock().values().cloned().collect();
-        clients.sort_unstable_by_key(|client| client.id);
-        clients
     }
 }
 

@@ -217,7 +217,7 @@ impl GetworkDoor {
             gatekeeper.note_remark(client.visitor.remote, remark);
         }
         // A fresh miner has neither.
-        let _ = client.agent.set(agent.into());
+        let _ = client.agent.set(agent);
         grant.take_effect(client, Protocol::Getwork);
         Socket::new(socket, Session::new(client.clone()))
     }

@@ -19,16 +19,9 @@ const PANICKED: &str = "panic";
 impl Context {
     /// Notes that a connection is not taken.
     pub(super) fn count_refused(&self, remote: SocketAddr, refused: Refused) {
-        self.metrics
-            .connections_refused
-            .with_label_values(&[refused.label()])
-            .inc();
+        self.metrics.connections_refused.of(refused.label()).inc();
         if matches!(refused, Refused::Banned { .. }) {
-            self.metrics
-                .abuse
-                .banned_refusals
-                .with_label_values(&["ip"])
-                .inc();
+            self.metrics.abuse.banned_refusals.of("ip").inc();
         }
         tracing::debug!(%remote, reason = refused.label(), "connection refused");
     }
@@ -76,18 +69,12 @@ struct Registered {
 
 impl Drop for Registered {
     fn drop(&mut self) {
-        let Self {
-            context,
-            client,
-            reason,
-            ..
-        } = self;
+        let (context, client, reason) = (&self.context, &self.client, self.reason);
         context.clients.lock().remove(&client.id);
         context.bans.note_left(client);
         context.metrics.connections.dec();
-        let ended = &context.metrics.disconnects;
-        ended.with_label_values(&[*reason]).inc();
-        if *reason == PANICKED {
+        context.metrics.disconnects.of(reason).inc();
+        if reason == PANICKED {
             tracing::error!(connection = client.id, remote = %client.visitor.remote, "a connection's task panicked");
         } else {
             tracing::debug!(connection = client.id, remote = %client.visitor.remote, reason, "disconnected");
@@ -146,7 +133,7 @@ mod tests {
         assert_eq!((metrics.workers.get(), metrics.connections.get()), (0, 0));
         assert_eq!(context.limits.open(), 0);
         assert!(context.clients.lock().is_empty());
-        let ended = metrics.disconnects.with_label_values(&[PANICKED]).get();
+        let ended = metrics.disconnects.of(PANICKED).get();
         assert_eq!(ended, 1);
     }
 }

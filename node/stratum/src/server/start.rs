@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -21,10 +22,10 @@ use super::listener::Listener;
 use super::{StratumServer, tokens, upkeep};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
-use crate::abuse::blocked_addresses::{BlockedAddresses, BlockingRules};
+use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::newcomers::Newcomers;
-use crate::abuse::shedding::{Load, Shedding};
+use crate::abuse::shedding::Shedding;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
 use crate::difficulty::vardiff::Aim;
@@ -73,13 +74,6 @@ pub struct StratumParts {
     pub network: Network,
 }
 
-/// What is built before anything runs.
-struct Built {
-    context: Arc<Context>,
-    batcher: Batcher,
-    ban_proposer: BanProposer,
-}
-
 impl StratumServer {
     /// Binds the listeners and starts serving. Must be called within a tokio runtime.
     ///
@@ -92,11 +86,7 @@ impl StratumServer {
         let ports = open_ports(&config)?;
         let (stop, drain) = (CancellationToken::new(), CancellationToken::new());
         let blocks = TaskTracker::new();
-        let Built {
-            context,
-            batcher,
-            ban_proposer,
-        } = build(&config, &parts, blocks.clone())?;
+        let (context, batcher, ban_proposer) = build(&config, &parts, blocks.clone())?;
         let pace = Pace {
             refresh: Duration::from_millis(config.job_refresh_ms),
             same_tips: Duration::from_millis(config.same_tips_interval_ms),
@@ -171,12 +161,12 @@ fn process_tag(identity: NodeIdentity) -> u32 {
     u32::from_be_bytes([a, b, c, d])
 }
 
-/// Makes all parts and ties them together.
+/// Makes all parts and ties them together; the batcher and the proposer are still to be run.
 fn build(
     config: &StratumConfig,
     parts: &StratumParts,
     blocks: TaskTracker,
-) -> Result<Built, StratumError> {
+) -> Result<(Arc<Context>, Batcher, BanProposer), StratumError> {
     let NodeIdentity { node_id, epoch } = parts.identity;
     let extra_nonces = ExtraNonces::new(parts.extra_nonce_key, node_id, epoch)?;
     let metrics = Metrics::register(&parts.registry)?;
@@ -188,7 +178,7 @@ fn build(
         node_id,
     };
 
-    let blocked = Arc::new(BlockedAddresses::new(BlockingRules::of(&config.bans)));
+    let blocked = Arc::new(BlockedAddresses::new(config.bans));
     let limits = ConnectionLimits::new(config, blocked.clone(), metrics.abuse.shed.clone());
     let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
     let newcomers = Arc::new(Newcomers::new(metrics.abuse.newcomers.clone()));
@@ -202,7 +192,7 @@ fn build(
         grace_heights: config.grace_heights,
     });
     let (validator, batcher) = build_validator(config, parts, proposer, &answers, &jobs, blocks);
-    let load = Arc::<Load>::default();
+    let load = Arc::<AtomicUsize>::default();
     let verifier = start_verifier(config, &metrics, &load, &validator)?;
     let context = Arc::new(Context {
         cluster: parts.cluster.clone(),
@@ -228,11 +218,7 @@ fn build(
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
     });
-    Ok(Built {
-        context,
-        batcher,
-        ban_proposer,
-    })
+    Ok((context, batcher, ban_proposer))
 }
 
 fn build_authorizer(
@@ -240,7 +226,7 @@ fn build_authorizer(
     parts: &StratumParts,
     gatekeeper: &Arc<Gatekeeper>,
     answers: &Answers,
-    load: Arc<Load>,
+    load: Arc<AtomicUsize>,
 ) -> Authorizer {
     Authorizer {
         cluster: parts.cluster.clone(),
@@ -302,7 +288,7 @@ fn build_validator(
 fn start_verifier(
     config: &StratumConfig,
     metrics: &Metrics,
-    load: &Arc<Load>,
+    load: &Arc<AtomicUsize>,
     validator: &Arc<Validator>,
 ) -> Result<Option<Verifier<Share>>, StratumError> {
     if config.verification == Verification::WithoutHashing {

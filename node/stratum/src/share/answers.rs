@@ -59,7 +59,7 @@ impl Answers {
         }
         self.reports.note_difficulty(client);
         self.bans.note_accepted(client, share.difficulty);
-        self.metrics.shares.with_label_values(&["accepted"]).inc();
+        self.metrics.shares.of("accepted").inc();
         self.metrics.accepted_work.inc_by(share.difficulty);
         let late = share.heights_late;
         self.metrics.accepted_by_lateness.of(late).inc();
@@ -143,10 +143,7 @@ impl Answers {
         let now_ms = self.bans.now_ms();
         self.reports
             .count_reject(client, reason, &refusal.message, now_ms);
-        self.metrics
-            .shares
-            .with_label_values(&[reject_reason_name(reason)])
-            .inc();
+        self.metrics.shares.of(reject_reason_name(reason)).inc();
         // A connection that sends nothing but rubbish must not flood the log with it.
         let is_flood = rejected > LOGGED_REJECTS.max(client.accepted.load(Ordering::Relaxed));
         if is_flood || client.account.get().is_none() {

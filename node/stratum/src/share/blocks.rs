@@ -73,11 +73,7 @@ impl FoundBlocks {
         match self.proposer.propose(&command, Some(deadline)).await {
             Ok(outcome) => self.recorded(Some(share), hash, outcome),
             Err(undecided) => {
-                share
-                    .client
-                    .seen_shares
-                    .lock()
-                    .doubt(share.job.number, share.key);
+                share.seen_shares().doubt(share.key);
                 let message = "a block! It was submitted to the network, but the pool's cluster has \
                                no quorum to record it yet";
                 self.answers.refuse(share, RejectReason::NoQuorum, message);
@@ -92,13 +88,7 @@ impl FoundBlocks {
     }
 
     fn recorded(&self, share: Option<Share>, hash: BlockHash, outcome: Outcome) {
-        let count = |result| {
-            self.answers
-                .metrics
-                .block_records
-                .with_label_values(&[result])
-                .inc()
-        };
+        let count = |result| self.answers.metrics.block_records.of(result).inc();
         let rejection = match outcome {
             Outcome::Done => {
                 count("recorded");

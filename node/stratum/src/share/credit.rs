@@ -23,6 +23,7 @@ use tokio_util::task::TaskTracker;
 use super::Share;
 use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
+use crate::metrics::level;
 
 /// How often reports without shares are sent.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
@@ -42,23 +43,6 @@ pub(crate) struct Limits {
     pub(crate) no_quorum_wait: Duration,
 }
 
-/// Where verified shares go. The batcher's task ends when it is told to stop and its queue is
-/// empty.
-pub(crate) struct CreditQueue {
-    sender: mpsc::Sender<Share>,
-}
-
-impl CreditQueue {
-    /// Queues a verified share, or gives it back when there is no room.
-    pub(crate) fn push(&self, share: Share) -> Option<Share> {
-        self.sender.try_send(share).err().map(|error| match error {
-            mpsc::error::TrySendError::Full(share) | mpsc::error::TrySendError::Closed(share) => {
-                share
-            }
-        })
-    }
-}
-
 /// Makes the batches of one process.
 pub(crate) struct Batcher {
     limits: Limits,
@@ -70,25 +54,23 @@ pub(crate) struct Batcher {
 }
 
 impl Batcher {
+    /// The batcher, and where verified shares go in.
     pub(crate) fn new(
         limits: Limits,
         proposer: Proposer,
         answers: Arc<Answers>,
         epoch: u64,
-    ) -> (CreditQueue, Self) {
+    ) -> (mpsc::Sender<Share>, Self) {
         let (sender, queue) = mpsc::channel(limits.queue_max);
-        let proposals = TaskTracker::new();
-        (
-            CreditQueue { sender },
-            Self {
-                limits,
-                proposer,
-                answers,
-                epoch,
-                queue,
-                proposals,
-            },
-        )
+        let batcher = Self {
+            limits,
+            proposer,
+            answers,
+            epoch,
+            queue,
+            proposals: TaskTracker::new(),
+        };
+        (sender, batcher)
     }
 
     /// Runs until `stop`, then books what is queued and waits for the last proposal.
@@ -137,10 +119,8 @@ impl Batcher {
                 Ok(None) | Err(_) => break,
             }
         }
-        self.answers
-            .metrics
-            .credit_queue
-            .set(i64::try_from(self.queue.len()).unwrap_or(i64::MAX));
+        let waiting = level(self.queue.len());
+        self.answers.metrics.credit_queue.set(waiting);
         shares
     }
 
@@ -199,7 +179,7 @@ impl Batch {
     }
 
     fn decided(self, outcome: Outcome, answers: &Answers) {
-        let count = |result| answers.metrics.batches.with_label_values(&[result]).inc();
+        let count = |result| answers.metrics.batches.of(result).inc();
         match outcome {
             Outcome::SharesCredited { refused, .. } => {
                 count("credited");
@@ -237,11 +217,7 @@ impl Batch {
             batch = ?self.id, shares = self.shares.len(), ?undecided,
             "gave up a batch of shares: no quorum"
         );
-        answers
-            .metrics
-            .batches
-            .with_label_values(&["no_quorum"])
-            .inc();
+        answers.metrics.batches.of("no_quorum").inc();
         let is_stored_perhaps = undecided != Undecided::NotStored;
         if !is_stored_perhaps {
             answers.reports.put_back(std::mem::take(&mut self.reports));
@@ -251,13 +227,11 @@ impl Batch {
 
     fn give_up(self, answers: &Answers, is_stored_perhaps: bool) {
         for share in self.shares {
-            let mut seen_shares = share.client.seen_shares.lock();
             if is_stored_perhaps {
-                seen_shares.doubt(share.job.number, share.key);
+                share.seen_shares().doubt(share.key);
             } else {
-                seen_shares.forget(share.job.number, share.key);
+                share.seen_shares().forget(share.key);
             }
-            drop(seen_shares);
             answers.refuse(share, RejectReason::NoQuorum, NO_QUORUM);
         }
     }
@@ -265,11 +239,7 @@ impl Batch {
 
 /// The ledger has looked at the share and will never book it.
 fn refuse_booked(answers: &Answers, share: Share, rejection: &raftpool_ledger::Rejection) {
-    share
-        .client
-        .seen_shares
-        .lock()
-        .forget(share.job.number, share.key);
+    share.seen_shares().forget(share.key);
     let message = format!("the pool's books refused the share: {rejection}");
     answers.refuse(share, RejectReason::RejectUnspecified, message);
 }

@@ -11,6 +11,8 @@
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 
+use crate::abuse::give_back;
+
 /// Turns of trusted miners in a row while others wait.
 const TRUSTED_IN_A_ROW: u32 = 3;
 
@@ -124,12 +126,7 @@ impl<T> FairQueue<T> {
     }
 
     fn release(&mut self, Queued { source, item }: Queued<T>) -> T {
-        if let Some(count) = self.by_source.get_mut(&source) {
-            *count -= 1;
-            if *count == 0 {
-                self.by_source.remove(&source);
-            }
-        }
+        give_back(&mut self.by_source, &source);
         item
     }
 }
@@ -392,14 +389,10 @@ mod tests {
         for item in 0..4 {
             queue.push(stranger(1, 1), (1, item));
         }
-        assert_eq!(
-            queue.push(stranger(2, 2), (2, 0)),
-            Pushed::Displaced((1, 3))
-        );
-        assert_eq!(
-            queue.push(stranger(2, 2), (2, 1)),
-            Pushed::Displaced((1, 2))
-        );
+        for (item, displaced) in [((2, 0), (1, 3)), ((2, 1), (1, 2))] {
+            let pushed = queue.push(stranger(2, 2), item);
+            assert_eq!(pushed, Pushed::Displaced(displaced));
+        }
         let refused = queue.push(stranger(2, 2), (2, 2));
         assert_eq!(refused, Pushed::Full((2, 2)), "both have the same");
         assert_eq!(all(&mut queue), [(1, 0), (2, 0), (1, 1), (2, 1)]);
@@ -425,14 +418,10 @@ mod tests {
         let mut queue = FairQueue::new(2, 10);
         queue.push(stranger(1, 1), (1, 0));
         queue.push(stranger(2, 2), (2, 0));
-        assert!(matches!(
-            queue.push(trusted(3), (3, 0)),
-            Pushed::Displaced(_)
-        ));
-        assert!(matches!(
-            queue.push(trusted(3), (3, 1)),
-            Pushed::Displaced(_)
-        ));
+        for item in 0..2 {
+            let pushed = queue.push(trusted(3), (3, item));
+            assert!(matches!(pushed, Pushed::Displaced(_)));
+        }
         assert_eq!(queue.push(stranger(4, 4), (4, 0)), Pushed::Full((4, 0)));
         assert_eq!(queue.push(trusted(3), (3, 2)), Pushed::Full((3, 2)));
         let displaced = Pushed::Displaced((3, 1));

@@ -13,7 +13,7 @@ use raftpool_ledger::command::{RejectCount, RejectReason, WorkerReport};
 
 use crate::abuse::blocked_addresses::source_of;
 use crate::abuse::newcomers::{Entry, Newcomers};
-use crate::client::{Account, Client};
+use crate::client::Client;
 
 /// Workers that wait to be reported; beyond it new ones are skipped, counts are not money.
 const PENDING_MAX: usize = 100_000;
@@ -79,28 +79,21 @@ impl Reports {
             _ => return,
         };
         let is_known = client.is_known.load(Ordering::Relaxed);
-        if is_known
-            && client
-                .reported_difficulty
-                .swap(difficulty, Ordering::Relaxed)
-                != difficulty
-        {
+        let reported = &client.reported_difficulty;
+        if is_known && reported.swap(difficulty, Ordering::Relaxed) != difficulty {
             self.update(client, |pending| pending.difficulty = difficulty);
         }
     }
 
     fn update(&self, client: &Client, change: impl FnOnce(&mut Pending)) {
-        let Some(Account {
-            address, worker, ..
-        }) = client.account.get()
-        else {
+        let Some(account) = client.account.get() else {
             return;
         };
         if !client.is_known.load(Ordering::Relaxed) {
             return;
         }
         let mut pending = self.pending.lock();
-        let key = (address.clone(), worker.clone());
+        let key = (account.address.clone(), account.worker.clone());
         if pending.len() < PENDING_MAX || pending.contains_key(&key) {
             change(pending.entry(key).or_default());
         }
@@ -159,6 +152,7 @@ mod tests {
     use tokio::time::Instant;
 
     use super::*;
+    use crate::client::Account;
     use crate::difficulty::vardiff::{Aim, Vardiff};
     use crate::testing;
 

@@ -62,12 +62,12 @@ impl Context {
             work,
             difficulty,
         } = submitted;
-        let key = ShareKey::of(&work);
+        let key = ShareKey::of(&job, &work);
         {
             let mut seen_shares = client.seen_shares.lock();
             seen_shares.forget_jobs_before(self.jobs.oldest_number());
-            let result = seen_shares.find(job.number, key);
-            let is_under_way = seen_shares.is_under_way(job.number, key);
+            let result = seen_shares.find(key);
+            let is_under_way = seen_shares.is_under_way(key);
             let has_room = seen_shares.has_room();
             drop(seen_shares);
             // Who still waits for answers may send a share again out of impatience.
@@ -83,16 +83,14 @@ impl Context {
                 return refusal(reason, message);
             }
             if !has_room || client.shares_in_flight() >= self.shares_in_flight_max {
-                if let Some(vardiff) = &mut *client.vardiff.lock() {
-                    vardiff.hold(Instant::now());
-                }
+                client.hold_difficulty();
                 let refused = &self.metrics.abuse.verification_refused;
-                refused.with_label_values(&["connection"]).inc();
+                refused.of("connection").inc();
                 let message = "overloaded: too many shares at once, this one was not looked at";
                 return refusal(RejectReason::Overloaded, message.into());
             }
         }
-        client.seen_shares.lock().begin(job.number, key);
+        client.seen_shares.lock().begin(key);
         client.in_flight.fetch_add(1, Ordering::Relaxed);
         self.verify(Share {
             client: client.clone(),
@@ -123,11 +121,15 @@ impl Context {
 
 /// Identifies one work of one connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct ShareKey(u128);
+pub(crate) struct ShareKey {
+    job: u64,
+    work: u128,
+}
 
 impl ShareKey {
-    pub(crate) fn of(work: &Work) -> Self {
-        Self(work.fingerprint())
+    pub(crate) fn of(job: &Job, work: &Work) -> Self {
+        let (job, work) = (job.number, work.fingerprint());
+        Self { job, work }
     }
 }
 
@@ -171,9 +173,9 @@ impl ShareResult {
 /// The shares of one connection that something came of.
 #[derive(Debug, Default)]
 pub(crate) struct SeenShares {
-    by_job: BTreeMap<u64, HashMap<ShareKey, ShareResult>>,
+    by_job: BTreeMap<u64, HashMap<u128, ShareResult>>,
     /// Shares that are being verified.
-    under_way: HashSet<(u64, ShareKey)>,
+    under_way: HashSet<ShareKey>,
     /// Jobs below this one are forgotten.
     oldest_job: u64,
     credited: usize,
@@ -181,29 +183,29 @@ pub(crate) struct SeenShares {
 }
 
 impl SeenShares {
-    pub(crate) fn find(&self, job: u64, key: ShareKey) -> Option<ShareResult> {
-        self.by_job.get(&job)?.get(&key).copied()
+    pub(crate) fn find(&self, key: ShareKey) -> Option<ShareResult> {
+        self.by_job.get(&key.job)?.get(&key.work).copied()
     }
 
     /// A share is on its way.
-    pub(crate) fn begin(&mut self, job: u64, key: ShareKey) {
-        self.under_way.insert((job, key));
+    pub(crate) fn begin(&mut self, key: ShareKey) {
+        self.under_way.insert(key);
     }
 
-    pub(crate) fn is_under_way(&self, job: u64, key: ShareKey) -> bool {
-        self.under_way.contains(&(job, key))
+    pub(crate) fn is_under_way(&self, key: ShareKey) -> bool {
+        self.under_way.contains(&key)
     }
 
     /// Nobody looked at the share, so that it may be sent again.
-    pub(crate) fn let_go(&mut self, job: u64, key: ShareKey) {
-        self.under_way.remove(&(job, key));
+    pub(crate) fn let_go(&mut self, key: ShareKey) {
+        self.under_way.remove(&key);
     }
 
     /// A share was lost on its way: whether it counts is not known if it was credited before.
-    pub(crate) fn lose(&mut self, job: u64, key: ShareKey) {
-        self.let_go(job, key);
-        if self.find(job, key) == Some(ShareResult::Credited) {
-            self.doubt(job, key);
+    pub(crate) fn lose(&mut self, key: ShareKey) {
+        self.let_go(key);
+        if self.find(key) == Some(ShareResult::Credited) {
+            self.doubt(key);
         }
     }
 
@@ -214,51 +216,45 @@ impl SeenShares {
 
     /// Remembers a share as credited; `false` when it has a result already, or when its job was
     /// forgotten meanwhile, so that nobody can tell any more.
-    pub(crate) fn credit(&mut self, job: u64, key: ShareKey) -> bool {
-        self.let_go(job, key);
-        if job < self.oldest_job {
+    pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
+        self.let_go(key);
+        if key.job < self.oldest_job {
             return false;
         }
-        let shares = self.by_job.entry(job).or_default();
-        if shares.contains_key(&key) {
+        let shares = self.by_job.entry(key.job).or_default();
+        if shares.contains_key(&key.work) {
             return false;
         }
-        shares.insert(key, ShareResult::Credited);
+        shares.insert(key.work, ShareResult::Credited);
         self.credited += 1;
         true
     }
 
     /// Remembers why a share was refused. The first result stays: of two copies that were under
     /// way at once, one may be credited and the other be too late.
-    pub(crate) fn refuse(&mut self, job: u64, key: ShareKey, reason: RejectReason) {
-        self.let_go(job, key);
-        if job < self.oldest_job || self.refused >= REFUSED_MAX {
+    pub(crate) fn refuse(&mut self, key: ShareKey, reason: RejectReason) {
+        self.let_go(key);
+        if key.job < self.oldest_job || self.refused >= REFUSED_MAX {
             return;
         }
-        if let Entry::Vacant(place) = self.by_job.entry(job).or_default().entry(key) {
+        if let Entry::Vacant(place) = self.by_job.entry(key.job).or_default().entry(key.work) {
             place.insert(ShareResult::Refused(reason));
             self.refused += 1;
         }
     }
 
     /// A credited share is perhaps not stored.
-    pub(crate) fn doubt(&mut self, job: u64, key: ShareKey) {
-        if let Some(result) = self
-            .by_job
-            .get_mut(&job)
-            .and_then(|shares| shares.get_mut(&key))
-        {
+    pub(crate) fn doubt(&mut self, key: ShareKey) {
+        let shares = self.by_job.get_mut(&key.job);
+        if let Some(result) = shares.and_then(|shares| shares.get_mut(&key.work)) {
             *result = ShareResult::Uncertain;
         }
     }
 
     /// A credited share is certainly not stored, and may be sent again.
-    pub(crate) fn forget(&mut self, job: u64, key: ShareKey) {
-        match self
-            .by_job
-            .get_mut(&job)
-            .and_then(|shares| shares.remove(&key))
-        {
+    pub(crate) fn forget(&mut self, key: ShareKey) {
+        let shares = self.by_job.get_mut(&key.job);
+        match shares.and_then(|shares| shares.remove(&key.work)) {
             Some(ShareResult::Refused(_)) => self.refused -= 1,
             Some(ShareResult::Credited | ShareResult::Uncertain) => self.credited -= 1,
             None => {}
@@ -285,83 +281,74 @@ impl SeenShares {
 mod tests {
     use super::*;
 
+    fn key(job: u64, work: u128) -> ShareKey {
+        ShareKey { job, work }
+    }
+
     #[test]
     fn a_share_is_credited_once_and_a_refusal_is_repeated() {
-        let mut seen_shares = SeenShares::default();
-        assert!(seen_shares.credit(1, ShareKey(7)));
-        assert!(!seen_shares.credit(1, ShareKey(7)));
-        assert!(seen_shares.credit(2, ShareKey(7)));
-        seen_shares.refuse(2, ShareKey(8), RejectReason::LowDifficulty);
+        let mut seen = SeenShares::default();
+        assert!(seen.credit(key(1, 7)));
+        assert!(!seen.credit(key(1, 7)));
+        assert!(seen.credit(key(2, 7)));
+        seen.refuse(key(2, 8), RejectReason::LowDifficulty);
         assert_eq!(
-            seen_shares.find(2, ShareKey(8)),
+            seen.find(key(2, 8)),
             Some(ShareResult::Refused(RejectReason::LowDifficulty))
         );
-        seen_shares.doubt(1, ShareKey(7));
-        assert_eq!(
-            seen_shares.find(1, ShareKey(7)),
-            Some(ShareResult::Uncertain)
-        );
-        seen_shares.forget(2, ShareKey(7));
-        assert!(seen_shares.credit(2, ShareKey(7)));
+        seen.doubt(key(1, 7));
+        assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Uncertain));
+        seen.forget(key(2, 7));
+        assert!(seen.credit(key(2, 7)));
     }
 
     #[test]
     fn a_share_is_under_way_until_it_has_a_result_or_is_let_go() {
-        let mut seen_shares = SeenShares::default();
+        let mut seen = SeenShares::default();
         for number in 0..3 {
-            seen_shares.begin(1, ShareKey(number));
+            seen.begin(key(1, number));
         }
-        assert!(seen_shares.credit(1, ShareKey(0)));
-        seen_shares.refuse(1, ShareKey(1), RejectReason::Stale);
-        seen_shares.let_go(1, ShareKey(2));
-        assert!((0..3).all(|number| !seen_shares.is_under_way(1, ShareKey(number))));
-        seen_shares.begin(2, ShareKey(0));
-        seen_shares.forget_jobs_before(3);
-        assert!(!seen_shares.credit(2, ShareKey(0)) && seen_shares.under_way.is_empty());
+        assert!(seen.credit(key(1, 0)));
+        seen.refuse(key(1, 1), RejectReason::Stale);
+        seen.let_go(key(1, 2));
+        assert!((0..3).all(|number| !seen.is_under_way(key(1, number))));
+        seen.begin(key(2, 0));
+        seen.forget_jobs_before(3);
+        assert!(!seen.credit(key(2, 0)) && seen.under_way.is_empty());
     }
 
     #[test]
     fn the_first_result_of_a_share_stays_and_is_counted_once() {
-        let mut seen_shares = SeenShares::default();
-        assert!(seen_shares.credit(1, ShareKey(7)));
-        seen_shares.refuse(1, ShareKey(7), RejectReason::Stale);
-        assert_eq!(
-            seen_shares.find(1, ShareKey(7)),
-            Some(ShareResult::Credited)
-        );
-        seen_shares.refuse(1, ShareKey(8), RejectReason::Stale);
-        assert!(!seen_shares.credit(1, ShareKey(8)));
-        assert_eq!((seen_shares.credited, seen_shares.refused), (1, 1));
-        seen_shares.forget_jobs_before(2);
-        assert_eq!((seen_shares.credited, seen_shares.refused), (0, 0));
+        let mut seen = SeenShares::default();
+        assert!(seen.credit(key(1, 7)));
+        seen.refuse(key(1, 7), RejectReason::Stale);
+        assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Credited));
+        seen.refuse(key(1, 8), RejectReason::Stale);
+        assert!(!seen.credit(key(1, 8)));
+        assert_eq!((seen.credited, seen.refused), (1, 1));
+        seen.forget_jobs_before(2);
+        assert_eq!((seen.credited, seen.refused), (0, 0));
     }
 
     #[test]
     fn memory_is_bounded_and_comes_back_with_old_jobs() {
-        let mut seen_shares = SeenShares::default();
+        let mut seen = SeenShares::default();
         for number in 0..2 * REFUSED_MAX as u128 {
-            seen_shares.refuse(1, ShareKey(number), RejectReason::LowDifficulty);
+            seen.refuse(key(1, number), RejectReason::LowDifficulty);
         }
-        assert_eq!(seen_shares.refused, REFUSED_MAX);
+        assert_eq!(seen.refused, REFUSED_MAX);
         let mut number = u128::MAX;
-        while seen_shares.has_room() {
-            assert!(seen_shares.credit(1, ShareKey(number)));
+        while seen.has_room() {
+            assert!(seen.credit(key(1, number)));
             number -= 1;
         }
-        assert_eq!(seen_shares.credited, CREDITED_MAX);
-        seen_shares.forget_jobs_before(2);
-        assert!(seen_shares.has_room());
+        assert_eq!(seen.credited, CREDITED_MAX);
+        seen.forget_jobs_before(2);
+        assert!(seen.has_room());
         assert!(
-            !seen_shares.credit(1, ShareKey(0)),
+            !seen.credit(key(1, 0)),
             "a share of a forgotten job may be a duplicate"
         );
-        assert_eq!(
-            (
-                seen_shares.credited,
-                seen_shares.refused,
-                seen_shares.by_job.len()
-            ),
-            (0, 0, 0)
-        );
+        assert_eq!((seen.credited, seen.refused, seen.by_job.len()), (0, 0, 0));
     }
 }

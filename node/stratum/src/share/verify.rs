@@ -7,20 +7,20 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 
 use parking_lot::{Condvar, Mutex};
 use raftpool_ledger::command::RejectReason;
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Share;
 use super::answers::{Answers, DUPLICATE, low_difficulty};
 use super::blocks::FoundBlocks;
-use super::credit::CreditQueue;
 use super::fair_queue::{FairQueue, Lane, Pushed};
-use crate::abuse::shedding::Load;
 use crate::error::StratumError;
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, level};
 use crate::xelis::{self, Hasher, JobBoard};
 
 const BUSY: &str = "the pool is busy, the share was not looked at";
@@ -60,7 +60,8 @@ struct Shared<T> {
     wake: Condvar,
     verify: Verify<T>,
     metrics: Metrics,
-    load: Arc<Load>,
+    /// Kept at the number of tasks that wait.
+    load: Arc<AtomicUsize>,
 }
 
 struct State<T> {
@@ -73,7 +74,7 @@ impl<T> Verifier<T> {
         threads: usize,
         bounds: Bounds,
         metrics: Metrics,
-        load: Arc<Load>,
+        load: Arc<AtomicUsize>,
         verify: Verify<T>,
     ) -> Result<Self, StratumError>
     where
@@ -160,9 +161,8 @@ impl<T> Shared<T> {
     }
 
     fn tell_depth(&self, waiting: usize) {
-        self.load.set(waiting);
-        let gauge = i64::try_from(waiting).unwrap_or(i64::MAX);
-        self.metrics.verification_queue.set(gauge);
+        self.load.store(waiting, Ordering::Relaxed);
+        self.metrics.verification_queue.set(level(waiting));
     }
 
     fn next(&self) -> Option<(T, std::time::Instant)> {
@@ -183,7 +183,7 @@ impl<T> Shared<T> {
 /// Says what comes of shares. Runs on the verifier's threads; nothing in it blocks.
 pub(crate) struct Validator {
     pub(crate) answers: Arc<Answers>,
-    pub(crate) credit: CreditQueue,
+    pub(crate) credit: mpsc::Sender<Share>,
     pub(crate) blocks: Arc<FoundBlocks>,
     pub(crate) jobs: Arc<JobBoard>,
 }
@@ -200,16 +200,13 @@ impl Validator {
 
     /// A block first, whatever else is wrong with it; then difficulty; then age. Garbage on an old
     /// job costs as much to see through as any other, so its age must be no excuse for it.
-    fn validate(&self, mut share: Share, hash: Option<[u8; 32]>) {
+    fn validate(&self, share: Share, hash: Option<[u8; 32]>) {
         let Some(hash) = hash else {
             return self.refuse_for_good(share, RejectReason::Malformed, "the work has no hash");
         };
         if share.job.is_block(&hash) {
-            if self.remember(&mut share) {
+            if let Some(share) = self.remember(share) {
                 self.blocks.found(share);
-            } else {
-                self.answers
-                    .refuse(share, RejectReason::Duplicate, DUPLICATE);
             }
             return;
         }
@@ -235,21 +232,11 @@ impl Validator {
         if self.jobs.is_forsaken() {
             return self.refuse_for_now(share, RejectReason::Stale, FORSAKEN);
         }
-        self.credit(share);
-    }
-
-    fn credit(&self, mut share: Share) {
-        if !self.remember(&mut share) {
-            return self
-                .answers
-                .refuse(share, RejectReason::Duplicate, DUPLICATE);
-        }
-        if let Some(share) = self.credit.push(share) {
-            share
-                .client
-                .seen_shares
-                .lock()
-                .forget(share.job.number, share.key);
+        if let Some(share) = self.remember(share)
+            && let Err(no_room) = self.credit.try_send(share)
+        {
+            let share = no_room.into_inner();
+            share.seen_shares().forget(share.key);
             self.refuse_for_now(share, RejectReason::Overloaded, BUSY);
         }
     }
@@ -261,43 +248,37 @@ impl Validator {
             Crowded::Source => ("ip", BUSY_FOR_ADDRESS),
         };
         let refused = &self.answers.metrics.abuse.verification_refused;
-        refused.with_label_values(&[bound]).inc();
+        refused.of(bound).inc();
         self.refuse_for_now(share, RejectReason::Overloaded, message);
     }
 
     /// Refuses a share for what is no fault of its own, so that it may be sent again.
     fn refuse_for_now(&self, share: Share, reason: RejectReason, message: &str) {
-        let seen_shares = &share.client.seen_shares;
-        seen_shares.lock().let_go(share.job.number, share.key);
-        if let Some(vardiff) = &mut *share.client.vardiff.lock() {
-            vardiff.hold(Instant::now());
-        }
+        share.seen_shares().let_go(share.key);
+        share.client.hold_difficulty();
         self.answers.refuse(share, reason, message);
     }
 
-    /// Remembers the share as credited and counts it as evidence of its worker's speed; `false`
-    /// when it is a duplicate.
-    fn remember(&self, share: &mut Share) -> bool {
+    /// Remembers the share as credited and counts it as evidence of its worker's speed; a duplicate
+    /// is refused instead.
+    fn remember(&self, mut share: Share) -> Option<Share> {
         // How long the verifiers took says nothing about the quorum.
         share.waiting_since = Instant::now();
-        let is_new = share
-            .client
-            .seen_shares
-            .lock()
-            .credit(share.job.number, share.key);
-        if is_new && let Some(vardiff) = &mut *share.client.vardiff.lock() {
+        let is_new = share.seen_shares().credit(share.key);
+        if !is_new {
+            self.answers
+                .refuse(share, RejectReason::Duplicate, DUPLICATE);
+            return None;
+        }
+        if let Some(vardiff) = &mut *share.client.vardiff.lock() {
             vardiff.record(share.difficulty, share.waiting_since);
         }
-        is_new
+        Some(share)
     }
 
     /// The same share will get the same answer again, without being hashed again.
     fn refuse_for_good(&self, share: Share, reason: RejectReason, message: impl Into<String>) {
-        share
-            .client
-            .seen_shares
-            .lock()
-            .refuse(share.job.number, share.key, reason);
+        share.seen_shares().refuse(share.key, reason);
         self.answers.refuse(share, reason, message);
     }
 }
@@ -319,13 +300,13 @@ mod tests {
         context.jobs.note_template();
         tokio::time::advance(SILENCE_MAX + Duration::from_secs(1)).await;
         let share = testing::share(context, &client, 0);
-        let (job, key) = (share.job.number, share.key);
-        client.seen_shares.lock().begin(job, key);
+        let key = share.key;
+        client.seen_shares.lock().begin(key);
         context.validator.trust(share);
         let answer = answers.recv().await.unwrap();
         assert_eq!(answer.result.unwrap_err().message, FORSAKEN);
         let seen_shares = client.seen_shares.lock();
-        assert!(!seen_shares.is_under_way(job, key) && seen_shares.find(job, key).is_none());
+        assert!(!seen_shares.is_under_way(key) && seen_shares.find(key).is_none());
     }
 
     #[test]
@@ -339,7 +320,7 @@ mod tests {
             assert_ne!(task, 1, "made to panic by the test");
             sink.lock().push((task, hex::encode(hash)));
         });
-        let metrics = Metrics::register(&prometheus::Registry::new()).unwrap();
+        let metrics = testing::metrics();
         let bounds = Bounds {
             queue_max: 10,
             per_source_max: 10,

@@ -6,12 +6,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use prometheus::IntCounterVec;
 use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockAnswer};
 use tokio::time::Instant;
 
 use super::jobs::Job;
 use super::work::Work;
+use crate::metrics::ByLabel;
 
 /// Time between two submissions of a block that nobody took yet.
 const BACKOFF_FIRST: Duration = Duration::from_millis(100);
@@ -43,7 +43,7 @@ impl Block {
 pub(crate) struct BlockSubmitter {
     pub(crate) daemons: Arc<dyn MiningDaemon>,
     /// By result.
-    pub(crate) submissions: IntCounterVec,
+    pub(crate) submissions: ByLabel,
 }
 
 impl BlockSubmitter {
@@ -56,7 +56,7 @@ impl BlockSubmitter {
         for attempt in 1_u32.. {
             let answer = self.daemons.submit_block(&header).await;
             let result = result_of(&answer);
-            self.submissions.with_label_values(&[result]).inc();
+            self.submissions.of(result).inc();
             let has_spoken = answer.is_ok();
             match answer {
                 Ok(SubmitBlockAnswer::Accepted | SubmitBlockAnswer::AlreadyInChain) => {
@@ -87,7 +87,7 @@ impl BlockSubmitter {
             tokio::time::sleep(backoff).await;
             backoff = (backoff * 2).min(BACKOFF_MAX);
         }
-        self.submissions.with_label_values(&["given_up"]).inc();
+        self.submissions.of("given_up").inc();
         tracing::error!(block = %hash, reason, "gave up submitting a block");
     }
 

@@ -55,21 +55,16 @@ mod tests {
     fn algorithm_is_spelled_as_the_miner_does() {
         let v3 = Some(Algorithm::V3);
         assert_eq!(Spelling::choose(None, v3), Ok(Spelling::Daemon));
-        assert_eq!(spelling(&[], v3), Some(Spelling::Daemon));
-        assert_eq!(spelling(&["xel/v3"], v3), Some(Spelling::Daemon));
-        assert_eq!(spelling(&["xel/2"], v3), Some(Spelling::Legacy));
-        assert_eq!(spelling(&["XEL/2"], v3), Some(Spelling::Legacy));
-        assert_eq!(spelling(&["xel/2", "xel/v3"], v3), Some(Spelling::Daemon));
-        assert_eq!(
-            spelling(&["rx/0", "xel/1", "xel/2"], v3),
-            Some(Spelling::Legacy)
-        );
+        let (daemon, legacy) = (Some(Spelling::Daemon), Some(Spelling::Legacy));
+        assert_eq!(spelling(&[], v3), daemon);
+        assert_eq!(spelling(&["xel/v3"], v3), daemon);
+        assert_eq!(spelling(&["xel/2"], v3), legacy);
+        assert_eq!(spelling(&["XEL/2"], v3), legacy);
+        assert_eq!(spelling(&["xel/2", "xel/v3"], v3), daemon);
+        assert_eq!(spelling(&["rx/0", "xel/1", "xel/2"], v3), legacy);
         assert_eq!(spelling(&["xel/1"], v3), None, "version 2 only");
-        assert_eq!(
-            spelling(&["xel/1"], Some(Algorithm::V2)),
-            Some(Spelling::Legacy)
-        );
-        assert_eq!(spelling(&["xel/1"], None), Some(Spelling::Legacy));
+        assert_eq!(spelling(&["xel/1"], Some(Algorithm::V2)), legacy);
+        assert_eq!(spelling(&["xel/1"], None), legacy);
         assert_eq!(spelling(&["rx/0"], v3), None);
         assert_eq!(spelling(&["rx/0"], None), None);
     }

@@ -72,13 +72,7 @@ async fn sleep_until(due: Option<Instant>) {
 
 async fn is_too_early(current: Option<&Current>) {
     match current {
-        Some(current) => {
-            current
-                .job
-                .parents
-                .are_later_than(current.job.timestamp_ms)
-                .await
-        }
+        Some(Current { job, .. }) => job.parents.are_later_than(job.timestamp_ms).await,
         None => std::future::pending().await,
     }
 }
@@ -123,12 +117,10 @@ impl Current {
     }
 
     fn due(&self, pace: Pace) -> Instant {
-        self.published
-            + if self.waiting.is_some() {
-                pace.same_tips
-            } else {
-                pace.refresh
-            }
+        match self.waiting {
+            Some(_) => self.published + pace.same_tips,
+            None => self.published + pace.refresh,
+        }
     }
 
     /// The daemon's clock decides which timestamps are valid, so the time that passed is added to

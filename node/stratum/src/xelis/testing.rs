@@ -2,10 +2,7 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{
-    Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
-    MiningDaemon, Network, SubmitBlockAnswer, SyncStatus, Template,
-};
+use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, MiningDaemon, Network, Template};
 use raftpool_pow::{Algorithm, Difficulty};
 
 pub(crate) use super::jobs::SILENCE_MAX;
@@ -13,47 +10,9 @@ use super::jobs::{Job, JobBoard};
 
 const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
-/// A daemon that is down.
-struct Down;
-
-fn nothing<T>() -> BoxFuture<'static, Result<T, ChainError>> {
-    Box::pin(async { Err(ChainError::NoHealthyDaemon { problems: vec![] }) })
-}
-
-impl ChainReader for Down {
-    fn name(&self) -> String {
-        "down".into()
-    }
-
-    fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
-        nothing()
-    }
-
-    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
-        nothing()
-    }
-
-    fn block(&self, _: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
-        nothing()
-    }
-}
-
-impl MiningDaemon for Down {
-    fn submit_block<'a>(
-        &'a self,
-        _: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
-        nothing()
-    }
-
-    fn template<'a>(&'a self, _: &'a Address) -> BoxFuture<'a, Result<Template, ChainError>> {
-        nothing()
-    }
-}
-
-/// Daemons that are down.
+/// No daemon at all.
 pub(crate) fn daemons() -> Arc<dyn MiningDaemon> {
-    Arc::new(Down)
+    DaemonSet::start(Vec::new(), Network::Devnet)
 }
 
 /// The address that blocks pay to.
@@ -61,26 +20,30 @@ pub(crate) fn pool_address() -> Address {
     Address::parse(POOL, Network::Devnet).unwrap()
 }
 
-/// Publishes a job.
-pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
+/// A template with so many transactions, on a tip that all of its height have.
+pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<Template> {
     let header = BlockHeader {
         version: 6,
-        height: 1,
-        timestamp_ms: 1,
+        height,
+        timestamp_ms,
         nonce: 0,
         extra_nonce: [0; 32],
-        tips: vec![],
-        transactions: vec![],
+        tips: vec![Hash([u8::try_from(height % 251).unwrap(); 32])],
+        transactions: (0..transactions).map(|number| Hash([number; 32])).collect(),
         miner_key: [5; 32],
     };
-    let template = Template {
+    Arc::new(Template {
         work_hash: header.work_hash(),
         header,
         algorithm: Algorithm::V3,
-        height: 1,
-        topoheight: 1,
+        height,
+        topoheight: height,
         difficulty: Difficulty::from_u64(u64::MAX).unwrap(),
         miner_reward_atomic: 0,
-    };
-    jobs.publish(Arc::new(template), 1)
+    })
+}
+
+/// Publishes a job.
+pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
+    jobs.publish(template(1, 1, 0), 1)
 }

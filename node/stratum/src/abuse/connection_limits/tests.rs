@@ -1,16 +1,7 @@
 //! Places, rates, and who makes room.
 
 use super::*;
-use crate::abuse::blocked_addresses::BlockingRules;
-
-fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
-    let mut config = StratumConfig::new(Vec::new());
-    change(&mut config);
-    let blocked_addresses = Arc::new(BlockedAddresses::new(BlockingRules::of(&config.bans)));
-    let shed = prometheus::Opts::new("shed", "of a test");
-    let shed = IntCounterVec::new(shed, &["reason"]).unwrap();
-    ConnectionLimits::new(&config, blocked_addresses, shed)
-}
+use crate::testing::limits;
 
 fn admit(limits: &Arc<ConnectionLimits>, ip: &str) -> Result<Place, Refused> {
     limits.admit_from(ip.parse().unwrap())
@@ -104,7 +95,7 @@ fn is_dismissed(place: &Place) -> bool {
 }
 
 fn evicted(limits: &Arc<ConnectionLimits>, rank: Rank) -> u64 {
-    limits.shed.with_label_values(&[rank.label()]).get()
+    limits.shed.of(rank.label()).get()
 }
 
 #[test]

@@ -53,9 +53,8 @@ impl Session {
 
     /// Counts a message that is no submission.
     pub(super) fn malformed(&mut self, context: &Context) -> Next {
-        let gatekeeper = &context.gatekeeper;
         let detail = "the message is no submission";
-        gatekeeper.note_refused_request(self.client.visitor.remote, RefusalKind::Malformed, detail);
+        context.note_refused(&self.client, RefusalKind::Malformed, detail);
         if self.malformed_messages.note(context.malformed_lines_max) {
             return Next::Close("malformed");
         }

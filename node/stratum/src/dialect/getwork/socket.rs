@@ -111,7 +111,7 @@ impl Dialect for Socket {
             _ => close_code::POLICY,
         };
         let reason = self.last_word.take().unwrap_or_else(|| reason.to_owned());
-        let reason = shorten(&reason);
+        let reason = &reason[..reason.floor_char_boundary(CLOSE_BYTES_MAX)];
         let frame = CloseFrame {
             code,
             reason: reason.to_owned().into(),
@@ -121,11 +121,6 @@ impl Dialect for Socket {
             let _ = tokio::time::timeout(GOODBYE_WAIT, goodbye).await;
         }
     }
-}
-
-/// As much of a text as fits into a close frame.
-fn shorten(text: &str) -> &str {
-    &text[..text.floor_char_boundary(CLOSE_BYTES_MAX)]
 }
 
 fn reason_of(error: &axum::Error) -> Option<&tungstenite::Error> {

@@ -7,7 +7,7 @@
 
 use bytes::{BufMut, BytesMut};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, Value};
 
 use crate::dialect::refusal::Refusal;
 use crate::login::worker_name::CHARS_MAX;
@@ -91,7 +91,7 @@ struct RawRequest<'a> {
     #[serde(default)]
     method: Option<String>,
     #[serde(default)]
-    params: serde_json::Value,
+    params: Value,
 }
 
 /// Reads one line.
@@ -106,21 +106,22 @@ pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
     }
     let raw: RawRequest<'_> = serde_json::from_str(line).map_err(|_| NO_REQUEST)?;
     let id = Id::read(raw.id.or(raw.rpc_id)).ok_or("the id must be a number, a string or null")?;
-    let Some(method) = raw.method else {
-        // Miners answer our pings with a result instead of a method.
-        return Ok(Request {
-            id,
-            call: Call::Ignored,
-        });
-    };
     let params = match raw.params {
-        serde_json::Value::Array(params) => params,
+        Value::Array(params) => params,
         _ => Vec::new(),
     };
-    let call = match method.as_str() {
-        "mining.subscribe" => subscribe(&params),
-        "mining.authorize" => authorize(&params),
-        "mining.submit" => Call::Submit(submission(&params)),
+    // Miners answer our pings with a result instead of a method.
+    let call = raw
+        .method
+        .map_or(Call::Ignored, |name| call(&name, &params));
+    Ok(Request { id, call })
+}
+
+fn call(method: &str, params: &[Value]) -> Call {
+    match method {
+        "mining.subscribe" => subscribe(params),
+        "mining.authorize" => authorize(params),
+        "mining.submit" => Call::Submit(submission(params)),
         "mining.ping" => Call::Ping,
         "mining.pong" => Call::Ignored,
         "mining.hashrate"
@@ -130,23 +131,16 @@ pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
         | "mining.get_transactions"
         | "eth_submitHashrate" => Call::Harmless,
         _ => Call::Unknown(method.chars().take(64).collect()),
-    };
-    Ok(Request { id, call })
+    }
 }
 
-fn subscribe(params: &[serde_json::Value]) -> Call {
+fn subscribe(params: &[Value]) -> Call {
     let agent = params.first().and_then(|v| v.as_str()).unwrap_or_default();
-    let algorithms = params
-        .iter()
-        .skip(1)
-        .find_map(|value| value.as_array())
-        .map(|names| {
-            names
-                .iter()
-                .take(16)
-                .filter_map(|name| name.as_str().map(str::to_owned))
-                .collect()
-        });
+    let names = params.iter().skip(1).find_map(Value::as_array);
+    let algorithms = names.map(|names| {
+        let names = names.iter().take(16).filter_map(Value::as_str);
+        names.map(str::to_owned).collect()
+    });
     Call::Subscribe {
         agent: clean_agent(agent),
         algorithms,
@@ -159,13 +153,8 @@ pub(crate) fn clean_agent(agent: &str) -> String {
     agent.chars().filter(is_shown).take(64).collect()
 }
 
-fn authorize(params: &[serde_json::Value]) -> Call {
-    let text = |index: usize| {
-        params
-            .get(index)
-            .and_then(|v| v.as_str())
-            .map(str::to_owned)
-    };
+fn authorize(params: &[Value]) -> Call {
+    let text = |index: usize| params.get(index)?.as_str().map(str::to_owned);
     let user = text(0).unwrap_or_default();
     let (worker, password) = match params.len() {
         0..=2 => (None, text(1)),
@@ -178,13 +167,13 @@ fn authorize(params: &[serde_json::Value]) -> Call {
     }
 }
 
-fn submission(params: &[serde_json::Value]) -> Result<Submission, &'static str> {
+fn submission(params: &[Value]) -> Result<Submission, &'static str> {
     let [sender, job, nonce, ..] = params else {
         return Err("a share needs three parameters: worker, job and nonce");
     };
     let job = match job {
-        serde_json::Value::String(text) => read_hex(text),
-        serde_json::Value::Number(number) => read_hex(&number.to_string()),
+        Value::String(text) => read_hex(text),
+        Value::Number(number) => read_hex(&number.to_string()),
         _ => None,
     };
     let nonce = nonce.as_str().and_then(read_hex);
@@ -211,9 +200,7 @@ fn read_hex(text: &str) -> Option<u64> {
         .or_else(|| text.strip_prefix("0X"))
         .unwrap_or(text);
     let valid = (1..=16).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_hexdigit());
-    valid
-        .then(|| u64::from_str_radix(digits, 16).ok())
-        .flatten()
+    u64::from_str_radix(digits, 16).ok().filter(|_| valid)
 }
 
 /// Appends a good answer. `with_error` adds `"error":null`, which one marketplace insists on and

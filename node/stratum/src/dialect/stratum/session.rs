@@ -67,21 +67,18 @@ impl LineSession for Session {
             self.early_requests += 1;
             if self.early_requests > context.requests_before_authorization_max {
                 let message = "too many requests without being authorized";
-                self.note(RefusalKind::TooMany, message, context);
-                protocol::write_refusal(out, &Id::null(), &Refusal::other(message));
+                self.refuse_line(RefusalKind::TooMany, message, context, out);
                 return Next::Close("chatty");
             }
             if !context.limits.may_ask(self.client.visitor.remote.ip()) {
-                self.note(RefusalKind::TooMany, TOO_MANY_REQUESTS, context);
-                protocol::write_refusal(out, &Id::null(), &Refusal::other(TOO_MANY_REQUESTS));
+                self.refuse_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
                 return Next::Close(TOO_FAST);
             }
         }
         match protocol::parse(line) {
             Ok(Request { id, call }) => self.request(id, call, context, out),
             Err(problem) => {
-                self.note(RefusalKind::Malformed, problem, context);
-                protocol::write_refusal(out, &Id::null(), &Refusal::other(problem));
+                self.refuse_line(RefusalKind::Malformed, problem, context, out);
                 if self.malformed_lines.note(context.malformed_lines_max) {
                     return Next::Close("malformed");
                 }
@@ -193,10 +190,10 @@ impl Session {
         Next::Continue
     }
 
-    /// Notes that something else than authorizing was refused.
-    fn note(&self, kind: RefusalKind, detail: &str, context: &Context) {
-        let gatekeeper = &context.gatekeeper;
-        gatekeeper.note_refused_request(self.client.visitor.remote, kind, detail);
+    /// Refuses a line without having read a request in it.
+    fn refuse_line(&self, kind: RefusalKind, words: &str, context: &Context, out: &mut BytesMut) {
+        context.note_refused(&self.client, kind, words);
+        protocol::write_refusal(out, &Id::null(), &Refusal::other(words));
     }
 
     /// Returns why the connection is closed, when that was one refusal too many. One that works is
@@ -227,7 +224,7 @@ impl Session {
         match context.jobs.choose_spelling(algorithms) {
             Ok(spelling) => self.spelling = spelling,
             Err(problem) => {
-                self.note(RefusalKind::Algorithm, &problem, context);
+                context.note_refused(&self.client, RefusalKind::Algorithm, &problem);
                 protocol::write_refusal(out, id, &Refusal::other(&problem));
                 protocol::write_print(out, Level::Error, &problem);
                 return;

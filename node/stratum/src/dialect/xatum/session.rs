@@ -24,6 +24,8 @@ const PACING: LinePacing = LinePacing {
     read_bytes: None,
 };
 
+const NO_HANDSHAKE: &str = "the handshake comes first";
+
 /// One miner's session.
 pub(crate) struct Session {
     client: Arc<Client>,
@@ -123,31 +125,22 @@ impl Session {
         out: &mut BytesMut,
     ) -> Next {
         let may_ask = context.limits.may_ask(self.client.visitor.remote.ip());
-        let (problem, reason) = match message {
-            _ if !may_ask => {
-                self.note(RefusalKind::TooMany, TOO_MANY_REQUESTS, context);
-                (TOO_MANY_REQUESTS.to_owned(), TOO_FAST)
+        let (kind, problem, reason) = match message {
+            _ if !may_ask => (RefusalKind::TooMany, TOO_MANY_REQUESTS, TOO_FAST),
+            Ok(Message::Shake(shake)) => {
+                let Err(refusal) = self.shake(&shake, context) else {
+                    return Next::Continue;
+                };
+                let gatekeeper = &context.gatekeeper;
+                gatekeeper.note_refusal(self.client.visitor.remote, &refusal);
+                protocol::write_farewell(out, &refusal.message);
+                return Next::Close(refusal.closes.unwrap_or("unauthorized"));
             }
-            Ok(Message::Shake(shake)) => match self.shake(&shake, context) {
-                Ok(()) => return Next::Continue,
-                Err(refusal) => {
-                    let gatekeeper = &context.gatekeeper;
-                    gatekeeper.note_refusal(self.client.visitor.remote, &refusal);
-                    let reason = refusal.closes.unwrap_or("unauthorized");
-                    (refusal.message, reason)
-                }
-            },
-            Ok(_) => {
-                let problem = "the handshake comes first";
-                self.note(RefusalKind::Handshake, problem, context);
-                (problem.to_owned(), "no_handshake")
-            }
-            Err(problem) => {
-                self.note(RefusalKind::Malformed, problem, context);
-                (problem.to_owned(), "malformed")
-            }
+            Ok(_) => (RefusalKind::Handshake, NO_HANDSHAKE, "no_handshake"),
+            Err(problem) => (RefusalKind::Malformed, problem, "malformed"),
         };
-        protocol::write_farewell(out, &problem);
+        context.note_refused(&self.client, kind, problem);
+        protocol::write_farewell(out, problem);
         Next::Close(reason)
     }
 
@@ -163,19 +156,13 @@ impl Session {
                 .authorizer
                 .authorize(&shake.addr, worker, password, &self.client.visitor)?;
         self.remarks.append(&mut grant.remarks);
-        let _ = self.client.agent.set(clean_agent(&shake.agent).into());
+        let _ = self.client.agent.set(clean_agent(&shake.agent));
         grant.take_effect(&self.client, Protocol::Xatum);
         Ok(())
     }
 
-    /// Notes that something else than shaking hands was refused.
-    fn note(&self, kind: RefusalKind, detail: &str, context: &Context) {
-        let gatekeeper = &context.gatekeeper;
-        gatekeeper.note_refused_request(self.client.visitor.remote, kind, detail);
-    }
-
     fn malformed(&mut self, problem: &str, context: &Context, out: &mut BytesMut) -> Next {
-        self.note(RefusalKind::Malformed, problem, context);
+        context.note_refused(&self.client, RefusalKind::Malformed, problem);
         protocol::write_warning(out, problem);
         if self.malformed_lines.note(context.malformed_lines_max) {
             return Next::Close("malformed");

@@ -1,5 +1,3 @@
-use std::time::Duration;
-
 use figures::Figures;
 use ours::Ours;
 use simulation::{JOB_S, Worker};
@@ -30,11 +28,17 @@ fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
     worker.run_until(worker.now_s + f64::from(time_s));
 }
 
+/// A session that has just been sent its first job.
+fn started(difficulty: u64) -> (Vardiff, Instant) {
+    let now = Instant::now();
+    let mut vardiff = Vardiff::new(AIM, difficulty, false, now);
+    vardiff.applied(now);
+    (vardiff, now)
+}
+
 /// A session with a difficulty of 1,000 that one share in five seconds has spoken for.
 fn settled() -> (Vardiff, Instant) {
-    let mut now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 1_000, false, now);
-    vardiff.applied(now);
+    let (mut vardiff, mut now) = started(1_000);
     for _ in 0..200 {
         now += Duration::from_secs(5);
         vardiff.record(1_000, now);
@@ -148,9 +152,7 @@ fn jobs_that_must_be_easier_than_wanted_say_the_same_about_the_worker() {
 
 #[test]
 fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
-    let mut now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 100, false, now);
-    vardiff.applied(now);
+    let (mut vardiff, mut now) = started(100);
     let mut send = |vardiff: &mut Vardiff, count| {
         for _ in 0..count {
             now += Duration::from_millis(78);
@@ -210,9 +212,7 @@ fn a_fixed_difficulty_never_moves_but_is_bounded() {
 
 #[test]
 fn nothing_more_is_decided_until_a_change_was_sent() {
-    let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 100, false, now);
-    vardiff.applied(now);
+    let (mut vardiff, now) = started(100);
     for step in 1..=50 {
         vardiff.record(100, now + Duration::from_millis(step));
     }
@@ -225,9 +225,7 @@ fn nothing_more_is_decided_until_a_change_was_sent() {
 
 #[test]
 fn shares_the_pool_did_not_look_at_are_not_silence() {
-    let mut now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 100_000, false, now);
-    vardiff.applied(now);
+    let (mut vardiff, mut now) = started(100_000);
     for _ in 0..100 {
         now += Duration::from_secs(10);
         vardiff.applied(now);

@@ -1,33 +1,21 @@
-use std::sync::Arc;
-use std::time::Duration;
-
-use raftpool_chain::{BlockHeader, Hash, Template};
-use raftpool_pow::{Algorithm, Difficulty};
 use tokio_util::sync::CancellationToken;
 
 use super::*;
 use crate::xelis::templates::{Pace, follow};
+use crate::xelis::testing;
+
+const PACE: Pace = Pace {
+    refresh: Duration::from_secs(15),
+    same_tips: Duration::from_secs(1),
+};
 
 fn template(height: u64, transactions: u8) -> Arc<Template> {
-    let header = BlockHeader {
-        version: 6,
-        height,
-        timestamp_ms: 1_000_000 + height,
-        nonce: 0,
-        extra_nonce: [0; 32],
-        tips: vec![Hash([u8::try_from(height % 251).unwrap(); 32])],
-        transactions: (0..transactions).map(|number| Hash([number; 32])).collect(),
-        miner_key: [1; 32],
-    };
-    Arc::new(Template {
-        work_hash: header.work_hash(),
-        header,
-        algorithm: Algorithm::V3,
-        height,
-        topoheight: height,
-        difficulty: Difficulty::from_u64(1_000).unwrap(),
-        miner_reward_atomic: 0,
-    })
+    testing::template(height, 1_000_000 + height, transactions)
+}
+
+async fn next_of<T: Clone>(cell: &mut watch::Receiver<Option<T>>) -> T {
+    cell.changed().await.unwrap();
+    cell.borrow_and_update().clone().unwrap()
 }
 
 #[test]
@@ -65,16 +53,11 @@ async fn new_tips_go_out_at_once_and_new_transactions_wait() {
     let board = Arc::new(JobBoard::new(7, [1; 32]));
     let (sender, receiver) = watch::channel(None);
     let stop = CancellationToken::new();
-    let pace = Pace {
-        refresh: Duration::from_secs(15),
-        same_tips: Duration::from_secs(1),
-    };
-    let task = tokio::spawn(follow(board.clone(), receiver, pace, stop.clone()));
+    let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
     let mut jobs = board.subscribe();
     let started = Instant::now();
     let mut next = async || {
-        jobs.changed().await.unwrap();
-        let job = jobs.borrow_and_update().clone().unwrap();
+        let job = next_of(&mut jobs).await;
         (
             job.template.height,
             job.template.header.transactions.len(),
@@ -109,11 +92,6 @@ async fn new_tips_go_out_at_once_and_new_transactions_wait() {
     task.await.unwrap();
 }
 
-const PACE: Pace = Pace {
-    refresh: Duration::from_secs(15),
-    same_tips: Duration::from_secs(1),
-};
-
 #[tokio::test(start_paused = true)]
 async fn no_job_is_earlier_than_its_newest_parent() {
     let board = Arc::new(JobBoard::new(7, [1; 32]));
@@ -124,29 +102,24 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     let mut jobs = board.subscribe();
 
     // The newest parent was found by a clock that is 1.9 s ahead; the job waits for the answer.
-    wanted.changed().await.unwrap();
-    let parents = wanted.borrow_and_update().clone().unwrap();
+    let parents = next_of(&mut wanted).await;
     assert!(board.newest().is_none());
     parents.note_latest(1_000_100 + 1_900);
-    jobs.changed().await.unwrap();
-    let first = jobs.borrow_and_update().clone().unwrap();
+    let first = next_of(&mut jobs).await;
     assert_eq!(first.timestamp_ms, 1_000_100 + 1_900);
     // Other transactions come on the same parents, a second later by a clock that is still behind.
     sender.send_replace(Some(template(100, 1)));
-    jobs.changed().await.unwrap();
-    let second = jobs.borrow_and_update().clone().unwrap();
+    let second = next_of(&mut jobs).await;
     assert_eq!(second.timestamp_ms, 1_000_100 + 1_900);
 
     // Nobody answers in time: miners get the job, and a better one with the answer.
     sender.send_replace(Some(template(101, 0)));
-    jobs.changed().await.unwrap();
-    let early = jobs.borrow_and_update().clone().unwrap();
+    let early = next_of(&mut jobs).await;
     assert_eq!(early.timestamp_ms, 1_000_101);
     let answered = Instant::now();
     let parents = wanted.borrow_and_update().clone().unwrap();
     parents.note_latest(1_000_101 + 1_500);
-    jobs.changed().await.unwrap();
-    let right = jobs.borrow_and_update().clone().unwrap();
+    let right = next_of(&mut jobs).await;
     assert_eq!(
         (right.timestamp_ms, answered.elapsed()),
         (1_000_101 + 1_500, Duration::ZERO)
@@ -154,8 +127,7 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     assert_eq!(right.template.height, 101);
 
     // Once the clock has passed the parent, it is the clock's time again.
-    jobs.changed().await.unwrap();
-    let refreshed = jobs.borrow_and_update().clone().unwrap();
+    let refreshed = next_of(&mut jobs).await;
     assert!(refreshed.timestamp_ms > 1_000_101 + 14_000);
     stop.cancel();
     task.await.unwrap();

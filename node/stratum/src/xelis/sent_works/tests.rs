@@ -1,10 +1,10 @@
 use std::time::Duration;
 
-use raftpool_chain::{BlockHeader, Hash, MinerWork, Template};
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_chain::MinerWork;
 
 use super::*;
 use crate::xelis::jobs::JobBoard;
+use crate::xelis::testing::template;
 
 const KEY: [u8; 32] = [5; 32];
 const TEMPLATE_MS: u64 = 1_000_000;
@@ -37,31 +37,18 @@ impl Scene {
         timestamp_ms: u64,
         difficulty: u64,
     ) -> MinerWork {
-        let header = BlockHeader {
-            version: 6,
-            height,
-            timestamp_ms: template_ms,
-            nonce: 0,
-            extra_nonce: [0; 32],
-            tips: vec![Hash([u8::try_from(height % 251).unwrap(); 32])],
-            transactions: vec![],
-            miner_key: KEY,
-        };
-        let template = Template {
-            work_hash: Hash(header.work_hash().0),
-            header,
-            algorithm: Algorithm::V3,
-            height,
-            topoheight: height,
-            difficulty: Difficulty::from_u64(1_000).unwrap(),
-            miner_reward_atomic: 0,
-        };
-        self.board.publish(Arc::new(template), timestamp_ms);
-        let job = self.board.newest().unwrap();
+        let template = template(height, template_ms, 0);
+        let job = self.board.publish(template, timestamp_ms);
         let number = self.nonces.draw();
         self.sent
             .note(number, &job, difficulty, self.board.oldest_number());
         job.work(0, self.nonces.numbered(number)).0
+    }
+
+    /// What a work is worth when its miner has written another time into it.
+    fn difficulty_at(&self, mut work: MinerWork, timestamp_ms: u64) -> Result<u64, Unfit> {
+        work.timestamp_ms = timestamp_ms;
+        self.difficulty_of(&work)
     }
 
     fn difficulty_of(&self, work: &MinerWork) -> Result<u64, Unfit> {
@@ -119,24 +106,20 @@ async fn a_timestamp_lies_between_the_parents_and_a_little_ahead_of_the_daemons_
     let mut scene = Scene::new();
     let sent_ms = TEMPLATE_MS + 15_000;
     let work = scene.send(10, sent_ms, 100);
-    let at = |timestamp_ms| MinerWork {
-        timestamp_ms,
-        ..work
-    };
-    assert_eq!(scene.difficulty_of(&at(TEMPLATE_MS)), Ok(100));
-    let early = scene.difficulty_of(&at(TEMPLATE_MS - 1));
+    assert_eq!(scene.difficulty_at(work, TEMPLATE_MS), Ok(100));
+    let early = scene.difficulty_at(work, TEMPLATE_MS - 1);
     assert_eq!(early, Err(Unfit::Early(1)));
-    assert_eq!(scene.difficulty_of(&at(sent_ms + 1_500)), Ok(100));
-    let late = scene.difficulty_of(&at(sent_ms + 1_501));
+    assert_eq!(scene.difficulty_at(work, sent_ms + 1_500), Ok(100));
+    let late = scene.difficulty_at(work, sent_ms + 1_501);
     assert_eq!(late, Err(Unfit::Late(1_501)));
     assert_eq!(
-        scene.difficulty_of(&at(u64::MAX)),
+        scene.difficulty_at(work, u64::MAX),
         Err(Unfit::Late(u64::MAX - sent_ms))
     );
 
     tokio::time::advance(Duration::from_secs(4)).await;
-    assert_eq!(scene.difficulty_of(&at(sent_ms + 5_500)), Ok(100));
-    let late = scene.difficulty_of(&at(sent_ms + 5_501));
+    assert_eq!(scene.difficulty_at(work, sent_ms + 5_500), Ok(100));
+    let late = scene.difficulty_at(work, sent_ms + 5_501);
     assert_eq!(late, Err(Unfit::Late(1_501)));
 }
 
@@ -149,11 +132,8 @@ async fn work_comes_back_with_its_own_time_also_when_a_parent_is_far_ahead_of_th
     let work = scene.send(10, TEMPLATE_MS, 100);
     assert_eq!(work.timestamp_ms, TEMPLATE_MS + 1_900);
     assert_eq!(scene.difficulty_of(&work), Ok(100));
-    let later = MinerWork {
-        timestamp_ms: work.timestamp_ms + 1,
-        ..work
-    };
-    assert_eq!(scene.difficulty_of(&later), Err(Unfit::Late(1_901)));
+    let later = scene.difficulty_at(work, work.timestamp_ms + 1);
+    assert_eq!(later, Err(Unfit::Late(1_901)));
 }
 
 #[tokio::test(start_paused = true)]
@@ -162,25 +142,18 @@ async fn other_transactions_do_not_make_a_timestamp_too_early_and_the_tips_say_w
     scene.send(10, TEMPLATE_MS, 100);
     let later_ms = TEMPLATE_MS + 4_000;
     let work = scene.send_template(10, later_ms, later_ms, 100);
-    let at = |timestamp_ms| MinerWork {
-        timestamp_ms,
-        ..work
-    };
-    assert_eq!(scene.difficulty_of(&at(TEMPLATE_MS)), Ok(100));
-    let early = scene.difficulty_of(&at(TEMPLATE_MS - 700));
+    assert_eq!(scene.difficulty_at(work, TEMPLATE_MS), Ok(100));
+    let early = scene.difficulty_at(work, TEMPLATE_MS - 700);
     assert_eq!(early, Err(Unfit::Early(700)), "the tips may be as young");
     let parents = scene.board.wanted_parents().borrow().clone().unwrap();
     parents.note_latest(TEMPLATE_MS - 900);
-    assert_eq!(scene.difficulty_of(&at(TEMPLATE_MS - 900)), Ok(100));
-    let early = scene.difficulty_of(&at(TEMPLATE_MS - 901));
+    assert_eq!(scene.difficulty_at(work, TEMPLATE_MS - 900), Ok(100));
+    let early = scene.difficulty_at(work, TEMPLATE_MS - 901);
     assert_eq!(early, Err(Unfit::Early(1)));
 
     let next_ms = TEMPLATE_MS + 5_000;
     let next = scene.send_template(11, next_ms, next_ms, 100);
-    let early = scene.difficulty_of(&MinerWork {
-        timestamp_ms: next_ms - 1,
-        ..next
-    });
+    let early = scene.difficulty_at(next, next_ms - 1);
     assert_eq!(early, Err(Unfit::Early(1)), "other tips");
 }
 
@@ -219,14 +192,10 @@ async fn a_parent_ahead_of_the_daemons_clock_makes_no_later_timestamp_right() {
     parents.note_latest(TEMPLATE_MS + 1_400);
     let work = scene.send(10, TEMPLATE_MS, 100);
     assert_eq!(work.timestamp_ms, TEMPLATE_MS + 1_400);
-    let at = |timestamp_ms| MinerWork {
-        timestamp_ms,
-        ..work
-    };
     assert_eq!(scene.difficulty_of(&work), Ok(100));
-    let found = scene.difficulty_of(&at(TEMPLATE_MS + 1_399));
+    let found = scene.difficulty_at(work, TEMPLATE_MS + 1_399);
     assert_eq!(found, Err(Unfit::Early(1)));
-    let found = scene.difficulty_of(&at(TEMPLATE_MS + 1_501));
+    let found = scene.difficulty_at(work, TEMPLATE_MS + 1_501);
     assert_eq!(found, Err(Unfit::Late(1_501)), "by the daemon's clock");
     // Whoever works on what was sent before the answer is not to blame.
     assert_eq!(scene.difficulty_of(&early), Ok(100));

@@ -67,59 +67,41 @@ fn what_is_no_request_is_refused() {
 
 #[test]
 fn subscribe_in_every_spelling() {
-    let subscribe = |line: &str| match call(line) {
-        Call::Subscribe { agent, algorithms } => (agent, algorithms),
-        other => panic!("{other:?}"),
-    };
     let v3 = Some(vec!["xel/v3".to_owned()]);
-    assert_eq!(
-        subscribe(r#"{"id":1,"method":"mining.subscribe","params":["Agent/1.0",["xel/v3"]]}"#),
-        ("Agent/1.0".into(), v3.clone())
-    );
-    assert_eq!(
-        subscribe(
-            r#"{"jsonrpc":"2.0","id":1,"method":"mining.subscribe","params":["A",null,["xel/v3"]]}"#
+    for (more, agent, algorithms) in [
+        (r#","params":["Agent/1.0",["xel/v3"]]"#, "Agent/1.0", &v3),
+        (
+            r#","jsonrpc":"2.0","params":["A",null,["xel/v3"]]"#,
+            "A",
+            &v3,
         ),
-        ("A".into(), v3)
-    );
-    assert_eq!(
-        subscribe(r#"{"id":1,"method":"mining.subscribe","params":[]}"#),
-        (String::new(), None)
-    );
-    assert_eq!(
-        subscribe(r#"{"id":1,"method":"mining.subscribe"}"#),
-        (String::new(), None)
-    );
-    assert_eq!(
-        subscribe(r#"{"id":1,"method":"mining.subscribe","params":["a\nb"]}"#).0,
-        "ab"
-    );
+        (r#","params":[]"#, "", &None),
+        ("", "", &None),
+        (r#","params":["a\nb"]"#, "ab", &None),
+    ] {
+        let line = format!(r#"{{"id":1,"method":"mining.subscribe"{more}}}"#);
+        let (agent, algorithms) = (agent.to_owned(), algorithms.clone());
+        assert_eq!(call(&line), Call::Subscribe { agent, algorithms }, "{line}");
+    }
 }
 
 #[test]
 fn authorize_with_one_two_or_three_parameters() {
-    let authorize = |params: &str| match call(&format!(
-        r#"{{"id":2,"method":"mining.authorize","params":{params}}}"#
-    )) {
-        Call::Authorize {
-            user,
-            worker,
-            password,
-        } => (user, worker, password),
-        other => panic!("{other:?}"),
-    };
-    let some = |s: &str| Some(s.to_owned());
-    assert_eq!(authorize(r#"["a"]"#), ("a".into(), None, None));
-    assert_eq!(authorize(r#"["a","x"]"#), ("a".into(), None, some("x")));
-    assert_eq!(
-        authorize(r#"["a","w","x"]"#),
-        ("a".into(), some("w"), some("x"))
-    );
-    assert_eq!(
-        authorize(r#"["a","w","x",1,2]"#),
-        ("a".into(), some("w"), some("x"))
-    );
-    assert_eq!(authorize(r#"[]"#), (String::new(), None, None));
+    for (params, user, worker, password) in [
+        (r#"["a"]"#, "a", None, None),
+        (r#"["a","x"]"#, "a", None, Some("x")),
+        (r#"["a","w","x"]"#, "a", Some("w"), Some("x")),
+        (r#"["a","w","x",1,2]"#, "a", Some("w"), Some("x")),
+        ("[]", "", None, None),
+    ] {
+        let line = format!(r#"{{"id":2,"method":"mining.authorize","params":{params}}}"#);
+        let expected = Call::Authorize {
+            user: user.into(),
+            worker: worker.map(Into::into),
+            password: password.map(Into::into),
+        };
+        assert_eq!(call(&line), expected, "{params}");
+    }
 }
 
 #[test]
@@ -130,27 +112,16 @@ fn submit_reads_every_nonce_spelling_and_refuses_the_rest() {
         Call::Submit(result) => result,
         other => panic!("{other:?}"),
     };
-    let share = Ok(Submission {
-        sender: None,
-        job: 0x1f,
-        nonce: 0x0a,
-    });
-    for params in [
-        r#"["w","1f","000000000000000a"]"#,
-        r#"["w","000000000000001F","a"]"#,
-        r#"["w","1f","0x0A"]"#,
-        r#"["w","1f","0a","extra",1]"#,
+    for (params, job, nonce) in [
+        (r#"["w","1f","000000000000000a"]"#, 0x1f, 0x0a),
+        (r#"["w","000000000000001F","a"]"#, 0x1f, 0x0a),
+        (r#"["w","1f","0x0A"]"#, 0x1f, 0x0a),
+        (r#"["w","1f","0a","extra",1]"#, 0x1f, 0x0a),
+        (r#"["w",12,"1"]"#, 0x12, 1),
     ] {
-        assert_eq!(submit(params), share, "{params}");
+        let share = submit(params).expect(params);
+        assert_eq!((share.sender, share.job, share.nonce), (None, job, nonce));
     }
-    assert_eq!(
-        submit(r#"["w",12,"1"]"#),
-        Ok(Submission {
-            sender: None,
-            job: 0x12,
-            nonce: 1
-        })
-    );
     let address = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
     for (name, is_sender) in [
         (address, true),
