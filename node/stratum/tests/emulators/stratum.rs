@@ -13,7 +13,6 @@ struct Job {
     id: String,
     timestamp_ms: u64,
     work_hash: [u8; 32],
-    algorithm: String,
     /// Fixed when it was sent.
     difficulty: u64,
 }
@@ -172,10 +171,7 @@ impl Emulator {
             _ => "worker",
         };
         let params = json!([worker, job, format!("{nonce:016x}")]);
-        let mut share = json!({"id": id, "method": "mining.submit", "params": params});
-        if self.kind == Kind::MoMiner {
-            share["jsonrpc"] = json!("2.0");
-        }
+        let share = request(self.kind, id, "mining.submit", params);
         self.lines.send(&share.to_string()).await?;
         loop {
             if let Said::Answer(answer) = self.read().await? {
@@ -309,7 +305,6 @@ impl Emulator {
             id: id.to_owned(),
             timestamp_ms: u64::from_str_radix(timestamp, 16).expect("hexadecimal"),
             work_hash: bytes32(&params[2]),
-            algorithm: algorithm.to_owned(),
             difficulty: self.difficulty,
         });
     }
@@ -317,56 +312,35 @@ impl Emulator {
 
 /// How a miner subscribes and authorizes.
 fn hello(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
-    let subscribe =
-        |id: u64, params: Value| json!({"id": id, "method": "mining.subscribe", "params": params});
-    let authorize =
-        |id: u64, params: Value| json!({"id": id, "method": "mining.authorize", "params": params});
     let three = json!([address, worker, "x"]);
-    match kind {
+    let two = |password| json!([format!("{address}.{worker}"), password]);
+    let (subscribe, authorize) = match kind {
         // What it offers is not known; the list may be left out.
-        Kind::BernMiner => (subscribe(0, json!(["BernMiner/1.0"])), authorize(1, three)),
-        Kind::TnnMiner => (
-            subscribe(1, json!(["tnn-miner/0.5", ["xel/1"]])),
-            authorize(2, three),
-        ),
-        Kind::TnnMiner2026 => (
-            subscribe(1, json!(["tnn-miner/0.6", ["xel/v3"]])),
-            authorize(2, three),
-        ),
-        Kind::LuminousMiner => (
-            subscribe(1, json!(["luminousminer", ["xel/v3"]])),
-            authorize(2, three),
-        ),
-        Kind::MoMiner => {
-            let algorithms = json!(["mo-miner/1.0", ["xel/2", "xel/3", "XEL/V3"]]);
-            let (mut first, mut second) = (subscribe(1, algorithms), authorize(2, three));
-            for message in [&mut first, &mut second] {
-                message["jsonrpc"] = json!("2.0");
-            }
-            (first, second)
-        }
-        Kind::SrbMiner => (
-            subscribe(1, json!(["SRBMiner-MULTI/2.8"])),
-            authorize(2, json!([format!("{address}.{worker}"), "d=5"])),
-        ),
-        Kind::Rigel => (
-            subscribe(1, json!(["Rigel/1.23", ["xel/v3"]])),
-            authorize(2, three),
-        ),
-        Kind::OneZeroMiner => (
-            subscribe(1, json!(["onezerominer/1.3.3", ["xel/v3"]])),
-            authorize(2, three),
-        ),
-        Kind::BzMiner => (
-            subscribe(1, json!(["BzMiner"])),
-            authorize(2, json!([format!("{address}.{worker}"), "x"])),
-        ),
-        Kind::NiceHash => (
-            subscribe(1, json!(["NiceHash/1.0.0"])),
-            authorize(2, json!([format!("{address}.{worker}"), "x"])),
-        ),
+        Kind::BernMiner => (json!(["BernMiner/1.0"]), three),
+        Kind::TnnMiner => (json!(["tnn-miner/0.5", ["xel/1"]]), three),
+        Kind::TnnMiner2026 => (json!(["tnn-miner/0.6", ["xel/v3"]]), three),
+        Kind::LuminousMiner => (json!(["luminousminer", ["xel/v3"]]), three),
+        Kind::MoMiner => (json!(["mo-miner/1.0", ["xel/2", "xel/3", "XEL/V3"]]), three),
+        Kind::SrbMiner => (json!(["SRBMiner-MULTI/2.8"]), two("d=5")),
+        Kind::Rigel => (json!(["Rigel/1.23", ["xel/v3"]]), three),
+        Kind::OneZeroMiner => (json!(["onezerominer/1.3.3", ["xel/v3"]]), three),
+        Kind::BzMiner => (json!(["BzMiner"]), two("x")),
+        Kind::NiceHash => (json!(["NiceHash/1.0.0"]), two("x")),
         Kind::AuthorizesFirst => unreachable!("it says hello the other way round"),
+    };
+    let id = if kind == Kind::BernMiner { 0 } else { 1 };
+    (
+        request(kind, id, "mining.subscribe", subscribe),
+        request(kind, id + 1, "mining.authorize", authorize),
+    )
+}
+
+fn request(kind: Kind, id: u64, method: &str, params: Value) -> Value {
+    let mut request = json!({"id": id, "method": method, "params": params});
+    if kind == Kind::MoMiner {
+        request["jsonrpc"] = json!("2.0");
     }
+    request
 }
 
 fn bytes32(value: &Value) -> [u8; 32] {
