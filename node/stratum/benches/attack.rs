@@ -78,8 +78,7 @@ async fn main() -> ExitCode {
 async fn measure((attack, addresses, connections): Case, time: Duration) -> bool {
     let files = Files::new();
     let mut config = as_a_node(over_tls(Encryption::Both, &files));
-    let mut getwork = listener(Encryption::Plain);
-    getwork.speaks = Speaks::Getwork;
+    let getwork = listener(Speaks::Getwork, Encryption::Plain);
     config.listeners.push(getwork);
     let pool = Pool::with(config).await;
     let mut honest = Vec::new();

@@ -3,6 +3,7 @@
 use crate::figures::Figures;
 use crate::ours::Ours;
 use crate::rules::{Ckpool, Miningcore, Nomp};
+use crate::simulation::Rule;
 
 /// Workers per figure.
 const WORKERS: u64 = 400;
@@ -17,25 +18,14 @@ pub(crate) fn print(target_s: f64, seed: u64) {
         "               {:>9} {:>6} {:>6} {:>8} {:>9} {:>9} {:>9}",
         "steady", "/target", "of ln", "ramping", "start*100", "speed*10", "speed/10"
     );
-    line(
-        "Raftpool",
-        &Figures::measure(Ours::new, target_s, seed, WORKERS),
-    );
-    line(
-        "ckpool",
-        &Figures::measure(Ckpool::new, target_s, seed, WORKERS),
-    );
-    line(
-        "Miningcore",
-        &Figures::measure(Miningcore::new, target_s, seed, WORKERS),
-    );
-    line(
-        "NOMP",
-        &Figures::measure(Nomp::new, target_s, seed, WORKERS),
-    );
+    line("Raftpool", Ours::new, target_s, seed);
+    line("ckpool", Ckpool::new, target_s, seed);
+    line("Miningcore", Miningcore::new, target_s, seed);
+    line("NOMP", Nomp::new, target_s, seed);
 }
 
-fn line(name: &str, figures: &Figures) {
+fn line<R: Rule>(name: &str, rule: impl Fn(f64, f64) -> R, target_s: f64, seed: u64) {
+    let figures = Figures::measure(rule, target_s, seed, WORKERS);
     println!(
         "{name:<14} {:>9.2} {:>6.2} {:>6.2} {:>8.0} {:>9.0} {:>9.0} {:>9.0}",
         figures.changes_per_hour,

@@ -47,12 +47,6 @@ impl Oracle {
     }
 }
 
-/// The hash of a work as a miner computes it.
-pub fn hash_fast(work: &MinerWork) -> [u8; 32] {
-    let mut hasher = Hasher::new();
-    hasher.hash(Algorithm::V3, &work.to_bytes()).unwrap()
-}
-
 /// The hash of a work, by the portable version.
 fn hash(work: &MinerWork) -> [u8; 32] {
     let mut hasher = Hasher::portable();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use raftpool_chain::MinerWork;
 use raftpool_stratum::fuzzing::{Session, has_job};
 use raftpool_stratum::{BanConfig, Speaks, StratumConfig};
@@ -14,8 +14,9 @@ use serde_json::value::RawValue;
 use tokio::runtime::Runtime;
 
 use crate::engine::fuzz;
+use crate::harness::xatum::hash_of;
 use crate::harness::{MINER, Pool, bytes32, config};
-use crate::oracle::{Oracle, hash_fast};
+use crate::oracle::Oracle;
 
 /// Lines of one session.
 const LINES_MAX: usize = 48;
@@ -148,11 +149,8 @@ impl Script {
                 self.nonce += 1;
                 self.work_text(rest)
             } else if let Some(rest) = after.strip_prefix("HASH") {
-                let work = self.next_work();
-                (
-                    hex::encode(work.map_or([0; 32], |work| hash_fast(&work))),
-                    rest,
-                )
+                let hash = self.next_work().map_or([0; 32], |work| hash_of(&work));
+                (hex::encode(hash), rest)
             } else {
                 (String::new(), after)
             };
@@ -204,8 +202,7 @@ impl Script {
     fn read_xatum(&mut self, line: &str, word: &str, body: &Value) {
         match word {
             "job" => {
-                let blob = STANDARD.decode(body["blob"].as_str().unwrap()).unwrap();
-                let work = MinerWork::from_bytes(&blob.try_into().unwrap());
+                let work = work_of(STANDARD.decode(body["blob"].as_str().unwrap()).unwrap());
                 self.oracle.job(work, body["diff"].as_u64().unwrap());
             }
             "success" if body["msg"] == "ok" => {
@@ -214,12 +211,8 @@ impl Script {
                     .filter(|_| !line.trim_start().starts_with('{'));
                 let sent: Sent = serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
                 let data = sent.data.unwrap();
-                let data = data.trim_end_matches('=');
-                let data = base64::engine::general_purpose::STANDARD_NO_PAD
-                    .decode(data)
-                    .unwrap();
-                self.oracle
-                    .accept(&MinerWork::from_bytes(&data.try_into().unwrap()));
+                let data = STANDARD_NO_PAD.decode(data.trim_end_matches('='));
+                self.oracle.accept(&work_of(data.unwrap()));
             }
             _ => {}
         }
@@ -228,16 +221,14 @@ impl Script {
 
     fn read_getwork(&mut self, line: &str, message: &Value) {
         if let Some(job) = message.get("new_job") {
-            let work = hex::decode(job["miner_work"].as_str().unwrap()).unwrap();
-            let work = MinerWork::from_bytes(&work.try_into().unwrap());
+            let work = work_of(hex::decode(job["miner_work"].as_str().unwrap()).unwrap());
             let difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
             self.oracle.job(work, difficulty);
         } else if message == "block_accepted" {
             let sent: Sent = serde_json::from_str(line).unwrap();
             let work = sent.miner_work.or(sent.block_template);
             let work = hex::decode(work.unwrap()).unwrap();
-            self.oracle
-                .accept(&MinerWork::from_bytes(&work.try_into().unwrap()));
+            self.oracle.accept(&work_of(work));
             self.note("accepted", None);
         } else {
             self.note("rejected", message["block_rejected"].as_str());
@@ -285,6 +276,10 @@ impl Script {
         let message: String = message.unwrap_or_default().chars().take(16).collect();
         self.outcome.push(format!("{what}:{message}"));
     }
+}
+
+fn work_of(bytes: Vec<u8>) -> MinerWork {
+    MinerWork::from_bytes(&bytes.try_into().unwrap())
 }
 
 /// A line of stratum without its id, which is as the miner wrote it: JSON, but perhaps a number

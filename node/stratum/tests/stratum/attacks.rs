@@ -12,16 +12,12 @@ const HONEST: u8 = 4;
 const SHARES: u32 = 25;
 
 /// Bounds that are reached soon.
-fn strict(config: StratumConfig) -> StratumConfig {
-    let mut config = StratumConfig {
-        hello_timeout_ms: 500,
-        connections_per_ip_max: 20,
-        connects_per_minute_per_ip_max: 60,
-        ..config
-    };
+fn strict(config: &mut StratumConfig) {
+    config.hello_timeout_ms = 500;
+    config.connections_per_ip_max = 20;
+    config.connects_per_minute_per_ip_max = 60;
     config.bans.shares_min = 5;
     config.bans.garbage_per_ip = 10;
-    config
 }
 
 /// Honest miners work while the attack goes on, until it is `shut_out`.
@@ -80,31 +76,30 @@ async fn honest_miners_bear(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_shares_of_one_address() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::InvalidShares, 1, 10, |pool| {
-        pool.metric("bans_total", Some("worker")) >= 3.0
-            && pool.metric("bans_total", Some("ip")) == 1.0
-            && pool.metric("connections_refused_total", Some("banned")) > 0.0
+        pool.bans("worker") >= 3.0 && pool.bans("ip") == 1.0 && pool.not_taken("banned") > 0.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_shares_of_two_hundred_addresses() {
-    let mut config = strict(config());
+    let mut config = config();
+    strict(&mut config);
     config.bans.shares_min = 2;
     let pool = Pool::with(config).await;
     honest_miners_bear(&pool, Attack::InvalidShares, 200, 1, |pool| {
-        pool.metric("bans_total", Some("worker")) >= 40.0
+        pool.bans("worker") >= 40.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_good_share_again_and_again() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::DuplicateShares, 1, 10, |pool| {
-        pool.metric("bans_total", Some("worker")) >= 3.0
+        pool.bans("worker") >= 3.0
     })
     .await;
 }
@@ -112,7 +107,7 @@ async fn one_good_share_again_and_again() {
 /// Shares of an old job cost a hash each and speak against nobody: the bounds have to do.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shares_of_a_job_that_becomes_old() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     let bear = honest_miners_bear(&pool, Attack::StaleShares, 1, 10, |pool| {
         pool.metric("shares_total", Some("stale")) >= 100.0
     });
@@ -133,23 +128,22 @@ async fn shares_of_a_job_that_becomes_old() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_works_over_getwork() {
-    let mut config = strict(config());
-    let mut getwork = tls::listener(Encryption::Plain);
-    getwork.speaks = Speaks::Getwork;
+    let mut config = config();
+    strict(&mut config);
+    let getwork = tls::listener(Speaks::Getwork, Encryption::Plain);
     config.listeners.push(getwork);
     let pool = Pool::with(config).await;
     honest_miners_bear(&pool, Attack::GetworkShares, 1, 10, |pool| {
-        pool.metric("bans_total", Some("worker")) >= 3.0
-            && pool.metric("bans_total", Some("ip")) == 1.0
+        pool.bans("worker") >= 3.0 && pool.bans("ip") == 1.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn half_a_request_and_nothing_more() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::SlowLoris, 20, 30, |pool| {
-        pool.metric("disconnects_total", Some("hello")) >= 100.0
+        pool.disconnects("hello") >= 100.0
             && pool.metric("connections_refused_total", None) >= 100.0
     })
     .await;
@@ -157,40 +151,36 @@ async fn half_a_request_and_nothing_more() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lines_of_a_mebibyte() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::LongLines, 10, 5, |pool| {
-        pool.metric("disconnects_total", Some("oversized")) >= 50.0
-            && pool.metric("bans_total", Some("ip")) == 10.0
+        pool.disconnects("oversized") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn brackets_in_brackets() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::DeepJson, 10, 5, |pool| {
-        pool.metric("disconnects_total", Some("malformed")) >= 50.0
-            && pool.metric("bans_total", Some("ip")) == 10.0
+        pool.disconnects("malformed") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_that_are_closed_at_once() {
-    let pool = Pool::with(strict(config())).await;
+    let pool = Pool::configured(strict).await;
     honest_miners_bear(&pool, Attack::ConnectStorm, 5, 5, |pool| {
-        pool.metric("connections_refused_total", Some("too_fast")) >= 100.0
+        pool.not_taken("too_fast") >= 100.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn greetings_of_tls_with_nonsense_behind() {
-    let files = tls::Files::new();
-    let pool = Pool::with(strict(tls::over_tls(Encryption::Both, &files))).await;
+    let pool = Pool::with_tls(Encryption::Both, strict).await;
     honest_miners_bear(&pool, Attack::TlsGarbage, 10, 5, |pool| {
-        pool.metric("disconnects_total", Some("tls")) >= 50.0
-            && pool.metric("bans_total", Some("ip")) == 10.0
+        pool.disconnects("tls") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;
 }

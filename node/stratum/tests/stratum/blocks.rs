@@ -3,24 +3,13 @@
 use std::sync::atomic::Ordering;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::testing::Fault;
-use raftpool_stratum::StratumConfig;
 
-use crate::harness::xatum::XatumPool;
 use crate::harness::*;
 
 #[tokio::test]
 async fn a_block_is_submitted_and_recorded_once() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 2));
-    let mut client = pool.miner(MINER, "x").await;
-    let job = loop {
-        let job = client.job.clone().unwrap();
-        if job.work_hash == template_of(101, 2).work_hash.0 {
-            break job;
-        }
-        client.next_job().await;
-    };
+    let (mut client, job) = miner_on(&pool, 2, "x").await;
     let nonce = client.find_nonce(&job, 2, true, 0);
     assert!(is_accepted(&client.submit(&job.id, nonce).await));
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
@@ -78,20 +67,12 @@ async fn shares_and_blocks_carry_what_their_template_says_that_its_block_pays() 
 
 #[tokio::test]
 async fn a_block_is_submitted_before_it_is_booked_and_without_a_quorum() {
-    let pool = Pool::with(StratumConfig {
-        no_quorum_wait_ms: 200,
-        ..config()
-    })
-    .await;
-    pool.new_template(template_of(101, 1));
-    let mut client = pool.connect().await;
-    client.login(MINER, "x").await;
-    let job = client_job_at(&mut client, 101, 1).await;
+    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
+    let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.cluster.close();
     let share = client.send_share(&job.id, 7).await;
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
-    let (code, message) = refusal(&client.answer(share).await);
-    assert!(code == 20 && message.contains("quorum"), "{message}");
+    assert_refused(&client.answer(share).await, 20, "quorum");
     assert_eq!(pool.totals().blocks, 0);
     pool.cluster.open();
     until("it is recorded", || pool.totals().blocks == 1).await;
@@ -100,16 +81,9 @@ async fn a_block_is_submitted_before_it_is_booked_and_without_a_quorum() {
 
 #[tokio::test]
 async fn recording_is_repeated_until_it_is_stored() {
-    for fault in [
-        Fault::NotAccepted,
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-    ] {
+    for fault in FAULTS {
         let pool = Pool::start().await;
-        pool.new_template(template_of(101, 1));
-        let mut client = pool.connect().await;
-        client.login(MINER, "x").await;
-        let job = client_job_at(&mut client, 101, 1).await;
+        let (mut client, job) = miner_on(&pool, 1, "x").await;
         pool.cluster.memory.fail_next(3, fault);
         assert!(is_accepted(&client.submit(&job.id, 7).await), "{fault:?}");
         assert_eq!(pool.totals().blocks, 1, "{fault:?}");
@@ -120,10 +94,7 @@ async fn recording_is_repeated_until_it_is_stored() {
 #[tokio::test]
 async fn a_submission_no_daemon_took_is_tried_again() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 1));
-    let mut client = pool.connect().await;
-    client.login(MINER, "x").await;
-    let job = client_job_at(&mut client, 101, 1).await;
+    let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.daemon.failures.store(2, Ordering::Relaxed);
     assert!(is_accepted(&client.submit(&job.id, 7).await));
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
@@ -133,10 +104,7 @@ async fn a_submission_no_daemon_took_is_tried_again() {
 #[tokio::test]
 async fn a_block_refused_for_now_is_submitted_until_it_is_taken() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 1));
-    let mut client = pool.connect().await;
-    client.login(MINER, "x").await;
-    let job = client_job_at(&mut client, 101, 1).await;
+    let (mut client, job) = miner_on(&pool, 1, "x").await;
     // The template's daemon restarts without its mempool, another one lags behind.
     let for_now = ["NOT_FOUND_ON_DISK", "INVALID_TIPS_NOT_FOUND", "UNSPECIFIED"];
     pool.daemon.refusals.lock().extend(for_now);
@@ -154,10 +122,7 @@ async fn a_block_refused_for_now_is_submitted_until_it_is_taken() {
 #[tokio::test]
 async fn a_block_is_given_up_when_the_chain_is_stable_above_it() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 1));
-    let mut client = pool.connect().await;
-    client.login(MINER, "x").await;
-    let job = client_job_at(&mut client, 101, 1).await;
+    let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.daemon.stable_height.store(101, Ordering::Relaxed);
     pool.daemon.refusals.lock().extend(["UNSPECIFIED"; 1_000]);
     assert!(is_accepted(&client.submit(&job.id, 7).await));
@@ -180,12 +145,12 @@ async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
     let client = pool.getwork_miner(MINER, "w").await;
     assert_eq!(client.job.unwrap().work.timestamp_ms, parents_ms);
 
-    let over_tls = XatumPool::start().await;
+    let over_tls = Pool::one_port().await;
     let parents_ms = template(101).header.timestamp_ms + 1_900;
-    let daemon = &over_tls.pool.daemon;
+    let daemon = &over_tls.daemon;
     daemon.tips_ms.store(parents_ms, Ordering::Relaxed);
-    over_tls.pool.new_template(template(101));
-    let mut client = over_tls.miner("w").await;
+    over_tls.new_template(template(101));
+    let mut client = over_tls.xatum_miner("w").await;
     while client.job.as_ref().unwrap().work.work_hash != template(101).work_hash.0 {
         client.next_job().await;
     }
@@ -195,10 +160,7 @@ async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
 #[tokio::test]
 async fn a_block_counts_however_late_it_is() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 2));
-    let mut client = pool.connect().await;
-    client.login(MINER, "x").await;
-    let job = client_job_at(&mut client, 101, 2).await;
+    let (mut client, job) = miner_on(&pool, 2, "x").await;
     pool.new_template(template(110));
     client.next_job().await;
     let low = client.find_nonce(&job, 2, false, 0);
@@ -222,13 +184,19 @@ async fn a_block_counts_however_late_it_is() {
 #[tokio::test]
 async fn no_share_is_harder_than_a_block() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 2));
-    let mut client = pool.connect().await;
-    client.login(MINER, "d=1000").await;
-    let job = client_job_at(&mut client, 101, 2).await;
+    let (mut client, job) = miner_on(&pool, 2, "d=1000").await;
     assert_eq!(job.difficulty, 2);
     pool.new_template(template(102));
     assert_eq!(client.next_job().await.difficulty, 1_000);
+}
+
+/// A miner and its job at height 101, where the network has this difficulty.
+async fn miner_on(pool: &Pool, difficulty: u64, password: &str) -> (Client, ClientJob) {
+    pool.new_template(template_of(101, difficulty));
+    let mut client = pool.connect().await;
+    client.login(MINER, password).await;
+    let job = client_job_at(&mut client, 101, difficulty).await;
+    (client, job)
 }
 
 /// Waits for the job of a certain template.

@@ -12,14 +12,18 @@ const BOTH: [Protection; 2] = [Protection::Plain, Protection::Tls];
 #[tokio::test]
 async fn every_known_miner_mines_and_understands_why_a_share_is_refused() {
     for algorithm in [Algorithm::V3, Algorithm::V2] {
-        let pool = OnePort::hashing(algorithm).await;
+        // Nothing of the server runs in between, so this is the first template that it sees.
+        let pool = Pool::one_port().await;
+        let mut first = template(100);
+        first.algorithm = algorithm;
+        pool.new_template(first);
         for kind in Kind::of(algorithm) {
             mines_and_understands(&pool, kind).await;
         }
     }
 }
 
-async fn mines_and_understands(pool: &OnePort, kind: Kind) {
+async fn mines_and_understands(pool: &Pool, kind: Kind) {
     for protection in BOTH {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let name = format!("{kind:?}-{protection:?}");
@@ -32,25 +36,25 @@ async fn mines_and_understands(pool: &OnePort, kind: Kind) {
             Answer::Refused(words) => assert!(words.contains("job not found"), "{words}"),
             Answer::Accepted => panic!("{name}: a share for no job was accepted"),
         }
-        let session = pool.pool.server.sessions().pop().unwrap();
+        let session = pool.server.sessions().pop().unwrap();
         assert_eq!((&*session.worker, session.accepted), (&*name, 3));
         assert_eq!(miner.difficulty, session.difficulty);
-        assert_eq!(pool.pool.ledger_worker(MINER, &name).unwrap().shares, 3);
+        assert_eq!(pool.ledger_worker(MINER, &name).unwrap().shares, 3);
     }
 }
 
 #[tokio::test]
 async fn a_miner_gets_the_difficulty_it_asks_for_and_jobs_of_its_own_spelling() {
-    let pool = OnePort::start().await;
+    let pool = Pool::one_port().await;
     for protection in BOTH {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let mut miner = Emulator::login(Kind::SrbMiner, wire, MINER, "rig7")
             .await
             .unwrap();
         assert_eq!(miner.difficulty, 5);
-        pool.pool.new_template(template(101));
+        pool.new_template(template(101));
         miner.next_job().await.unwrap();
-        pool.pool.new_template(template(100));
+        pool.new_template(template(100));
     }
 }
 
@@ -75,8 +79,8 @@ async fn a_miner_that_cannot_hash_what_is_mined_is_told_so() {
 
 #[tokio::test]
 async fn every_known_miner_over_getwork_and_xatum_mines() {
-    let pool = OnePort::start().await;
-    let http = pool.pool.serve_http().await;
+    let pool = Pool::one_port().await;
+    let http = pool.serve_http().await;
     // They do not hash here, so that their difficulty must stay.
     let user = format!("{MINER}+1");
     for kind in GetworkKind::ALL {
@@ -88,7 +92,7 @@ async fn every_known_miner_over_getwork_and_xatum_mines() {
         for _ in 0..3 {
             assert_eq!(miner.share().await, Ok(Answer::Accepted), "{name}");
         }
-        let worker = pool.pool.ledger_worker(MINER, &kind.worker(&name));
+        let worker = pool.ledger_worker(MINER, &kind.worker(&name));
         assert_eq!(worker.unwrap().shares, 3, "{name}");
     }
     for protection in BOTH {
@@ -98,6 +102,6 @@ async fn every_known_miner_over_getwork_and_xatum_mines() {
         for _ in 0..3 {
             assert_eq!(miner.share().await, Ok(Answer::Accepted), "{name}");
         }
-        assert_eq!(pool.pool.ledger_worker(MINER, &name).unwrap().shares, 3);
+        assert_eq!(pool.ledger_worker(MINER, &name).unwrap().shares, 3);
     }
 }

@@ -44,9 +44,8 @@ async fn difficulty_continues_after_a_reconnect() {
     };
     let pool = Pool::over(slow_to_judge.clone(), cluster.clone(), 1).await;
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
-    let job = client.job.clone().unwrap();
     for nonce in 0..12 {
-        assert!(is_accepted(&client.submit(&job.id, nonce).await));
+        assert!(is_accepted(&client.share(nonce).await));
     }
     while client.difficulty == 1 {
         client.next_job().await;

@@ -16,12 +16,8 @@ fn batch_ids(pool: &Pool) -> Vec<(u64, u64, u64)> {
         }
         _ => None,
     };
-    pool.cluster
-        .memory
-        .proposals()
-        .into_iter()
-        .filter_map(id)
-        .collect()
+    let proposals = pool.cluster.memory.proposals();
+    proposals.into_iter().filter_map(id).collect()
 }
 
 #[tokio::test]
@@ -29,10 +25,7 @@ async fn nothing_is_accepted_before_it_is_committed() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    pool.cluster.close();
-    let before = pool.cluster.arrived();
-    let share = client.send_share(&job.id, 1).await;
-    until("the share is proposed", || pool.cluster.arrived() > before).await;
+    let share = pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
     // Whatever is written comes in order: a pong that overtakes proves the share is unanswered.
     client.send(r#"{"id":7,"method":"mining.ping"}"#).await;
     assert_eq!(client.line().await["method"], "mining.pong");
@@ -44,16 +37,11 @@ async fn nothing_is_accepted_before_it_is_committed() {
 
 #[tokio::test]
 async fn a_batch_whose_answer_was_lost_is_credited_once() {
-    for fault in [
-        Fault::UnknownApplied,
-        Fault::UnknownLost,
-        Fault::NotAccepted,
-    ] {
+    for fault in FAULTS {
         let pool = Pool::start().await;
         let mut client = pool.miner(MINER, "x").await;
-        let job = client.job.clone().unwrap();
         pool.cluster.memory.fail_next(3, fault);
-        assert!(is_accepted(&client.submit(&job.id, 1).await), "{fault:?}");
+        assert!(is_accepted(&client.share(1).await), "{fault:?}");
         assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1, "{fault:?}");
         let ids = batch_ids(&pool);
         assert_eq!(ids.len(), 4, "{fault:?}");
@@ -63,7 +51,7 @@ async fn a_batch_whose_answer_was_lost_is_credited_once() {
             "the same id each time"
         );
 
-        assert!(is_accepted(&client.submit(&job.id, 2).await));
+        assert!(is_accepted(&client.share(2).await));
         assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 2);
     }
 }
@@ -76,12 +64,10 @@ async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost
     ] {
         let pool = Pool::start().await;
         let mut client = pool.miner(MINER, "scheme=solo").await;
-        let job = client.job.clone().unwrap();
         pool.cluster
             .change_settings(|settings| settings.solo_offered = false);
         pool.cluster.memory.fail_next(1, fault);
-        let (code, message) = refusal(&client.submit(&job.id, 1).await);
-        assert!(code == 20 && message.contains(reason), "{message}");
+        assert_refused(&client.share(1).await, 20, reason);
         assert_eq!(batch_ids(&pool).len(), 2, "it was proposed again");
         assert_eq!(pool.totals().shares, 0);
     }
@@ -89,11 +75,7 @@ async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost
 
 #[tokio::test]
 async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
-    let pool = Pool::with(StratumConfig {
-        no_quorum_wait_ms: 300,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 300).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();
@@ -101,8 +83,7 @@ async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
     pool.new_template(template(101));
     let next = client.next_job().await;
     assert_eq!(next.work_hash, template(101).work_hash.0);
-    let (code, message) = refusal(&client.answer(share).await);
-    assert!(code == 20 && message.contains("quorum"), "{message}");
+    assert_refused(&client.answer(share).await, 20, "quorum");
 
     // Whether it was stored is not known, so it is not taken again.
     assert_eq!(refusal(&client.submit(&job.id, 1).await).0, 20);
@@ -113,17 +94,12 @@ async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
 
 #[tokio::test]
 async fn a_share_that_was_certainly_not_stored_may_be_sent_again() {
-    let pool = Pool::with(StratumConfig {
-        no_quorum_wait_ms: 200,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
     let mut client = pool.miner(MINER, "x").await;
-    let job = client.job.clone().unwrap();
     pool.cluster.memory.fail_next(1_000, Fault::NotAccepted);
-    assert_eq!(refusal(&client.submit(&job.id, 1).await).0, 20);
+    assert_eq!(refusal(&client.share(1).await).0, 20);
     pool.cluster.memory.heal();
-    assert!(is_accepted(&client.submit(&job.id, 1).await));
+    assert!(is_accepted(&client.share(1).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
@@ -145,12 +121,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
             random = random
                 .wrapping_mul(6_364_136_223_846_793_005)
                 .wrapping_add(1);
-            let faults = [
-                Fault::NotAccepted,
-                Fault::UnknownApplied,
-                Fault::UnknownLost,
-            ];
-            let fault = faults[usize::try_from((random >> 33) % 3).unwrap()];
+            let fault = FAULTS[usize::try_from((random >> 33) % 3).unwrap()];
             pool.cluster.memory.fail_next(1, fault);
         }
         let mut accepted = 0;
@@ -180,11 +151,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
 
 #[tokio::test]
 async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
-    let pool = Pool::with(StratumConfig {
-        no_quorum_wait_ms: 50,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 50).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     // More hashing than fits into the wait for a quorum.
@@ -199,11 +166,7 @@ async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
 
 #[tokio::test]
 async fn many_shares_become_few_batches() {
-    let pool = Pool::with(StratumConfig {
-        batch_linger_ms: 20,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.batch_linger_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();

@@ -10,7 +10,7 @@ use raftpool_stratum::{StratumConfig, getwork_router};
 use serde_json::json;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::harness::getwork::{GetworkClient, Said, serve};
+use crate::harness::getwork::{GetworkClient, Said, assert_turned_away, serve};
 use crate::harness::*;
 
 #[tokio::test]
@@ -33,15 +33,8 @@ async fn the_first_job_is_what_the_daemon_would_send() {
         (0, &[0; 4][..])
     );
     let session = &pool.server.sessions()[0];
-    assert_eq!(
-        (
-            &*session.address,
-            &*session.worker,
-            session.difficulty,
-            &*session.agent
-        ),
-        (MINER, "rig1", 7, "getwork")
-    );
+    assert_eq!((&*session.address, &*session.worker), (MINER, "rig1"));
+    assert_eq!((session.difficulty, &*session.agent), (7, "getwork"));
     assert_eq!(pool.metric("workers", None), 1.0);
     assert_eq!(pool.server.connections(), 1);
 }
@@ -87,14 +80,9 @@ async fn the_official_miner_mines_with_all_its_threads() {
 async fn tnn_miner_mines() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(&format!("{MINER}+1"), "tnn").await;
-    let mut counter = 0;
     let mut job = client.job.clone().unwrap();
     for share in 1..=5_u64 {
-        if job.height != counter {
-            counter += 1;
-        } else {
-            panic!("the job would be ignored");
-        }
+        assert_ne!(job.height, share - 1, "the job would be ignored");
         let mut work = job.work;
         work.nonce = (share << 24 | 5).swap_bytes();
         let message = json!({"block_template": hex::encode(work.to_bytes())});
@@ -124,11 +112,7 @@ async fn every_job_has_work_of_its_own() {
 
 #[tokio::test]
 async fn a_repeated_share_is_credited_once() {
-    let pool = Pool::with(StratumConfig {
-        job_refresh_ms: 50,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.job_refresh_ms = 50).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let work = client.job.clone().unwrap().work;
     client.send_work(&work).await;
@@ -185,7 +169,28 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
-type Change = fn(&mut MinerWork);
+/// Works that cannot have come from the job of `work`, with words of their refusals; `other` is
+/// that of another connection.
+pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork); 7] {
+    let changed = |change: &dyn Fn(&mut MinerWork)| {
+        let mut work = work;
+        change(&mut work);
+        work
+    };
+    let early = changed(&|work| work.timestamp_ms -= 1);
+    // The test has a deadline below this.
+    let late = changed(&|work| work.timestamp_ms += 30_000);
+    let foreign = changed(&|work| work.extra_nonce = other.extra_nonce);
+    [
+        ("job not found", changed(&|work| work.work_hash[3] ^= 1)),
+        ("another key", changed(&|work| work.miner_key[0] ^= 1)),
+        ("extra nonce", changed(&|work| work.extra_nonce[27] ^= 1)),
+        ("extra nonce", changed(&|work| work.extra_nonce[0] ^= 1)),
+        ("extra nonce", foreign),
+        ("before those of the block's parents", early),
+        ("ahead of the daemon's clock", late),
+    ]
+}
 
 #[tokio::test]
 async fn work_that_is_not_a_sent_jobs_is_refused_with_the_reason() {
@@ -193,31 +198,10 @@ async fn work_that_is_not_a_sent_jobs_is_refused_with_the_reason() {
     let mut client = pool.getwork_miner(MINER, "w").await;
     let other = pool.getwork_miner(MINER, "w").await.job.unwrap().work;
     let work = client.job.clone().unwrap().work;
-    let cases: [(&str, Change); 6] = [
-        ("job not found", |work| work.work_hash[3] ^= 1),
-        ("another key", |work| work.miner_key[0] ^= 1),
-        ("extra nonce", |work| work.extra_nonce[27] ^= 1),
-        ("extra nonce", |work| work.extra_nonce[0] ^= 1),
-        ("before those of the block's parents", |work| {
-            work.timestamp_ms -= 1
-        }),
-        // The test has a deadline below this.
-        ("ahead of the daemon's clock", |work| {
-            work.timestamp_ms += 30_000
-        }),
-    ];
-    for (word, change) in cases {
-        let mut work = work;
-        change(&mut work);
+    for (word, work) in spoiled(work, other) {
         let reason = client.submit(&work).await.unwrap_err();
         assert!(reason.contains(word), "{reason}");
     }
-    let foreign = MinerWork {
-        extra_nonce: other.extra_nonce,
-        ..work
-    };
-    let reason = client.submit(&foreign).await.unwrap_err();
-    assert!(reason.contains("extra nonce"), "{reason}");
     for (text, word) in [("zz", "224"), (&"zz".repeat(112), "hexadecimal")] {
         client.send(json!({"miner_work": text}).to_string()).await;
         let reason = client.answer().await.unwrap_err();
@@ -253,11 +237,7 @@ async fn a_clock_behind_the_daemons_is_right_as_long_as_it_is_ahead_of_the_paren
 
 #[tokio::test]
 async fn who_may_not_come_in_is_told_by_http() {
-    let pool = Pool::with(StratumConfig {
-        connections_per_ip_max: 1,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.connections_per_ip_max = 1).await;
     let http = pool.serve_http().await;
     let (long, longest) = ("w".repeat(33), "w".repeat(32));
     let wrong_network = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
@@ -268,24 +248,14 @@ async fn who_may_not_come_in_is_told_by_http() {
         (format!("/getwork/{MINER}"), 404, ""),
         (format!("/getwork/{MINER}/"), 404, ""),
     ] {
-        let refused = GetworkClient::connect(http, &path).await.err().unwrap();
-        assert_eq!(refused.0, status, "{path}: {refused:?}");
-        assert!(refused.1.contains(word), "{path}: {refused:?}");
+        assert_turned_away(http, &path, status, word).await;
     }
     let path = format!("/getwork/{MINER}/{longest}");
     let mut first = GetworkClient::connect(http, &path).await.unwrap();
     first.next_job().await;
-    let refused = GetworkClient::connect(http, &path).await.err().unwrap();
-    assert!(
-        refused.0 == 503 && refused.1.contains("too many"),
-        "{refused:?}"
-    );
-    let mut stratum = pool.connect().await;
-    let refused = stratum.last_words().await.unwrap();
-    assert!(
-        refused.contains("too many"),
-        "one limit for both: {refused}"
-    );
+    assert_turned_away(http, &path, 503, "too many").await;
+    // There is one limit for both.
+    pool.connect().await.assert_closed_with("too many").await;
     drop(first);
     until("the place is free", || pool.server.connections() == 0).await;
     assert!(GetworkClient::connect(http, &path).await.is_ok());
@@ -311,19 +281,11 @@ async fn who_comes_over_tls_of_the_api_is_shown_so() {
 async fn a_pool_that_is_not_there_yet_says_so() {
     let http = serve(getwork_router(|| None)).await;
     let path = format!("/getwork/{MINER}/w");
-    let refused = GetworkClient::connect(http, &path).await.err().unwrap();
-    assert!(
-        refused.0 == 503 && refused.1.contains("use another"),
-        "{refused:?}"
-    );
+    assert_turned_away(http, &path, 503, "use another").await;
 
     let pool = Pool::without_template(config(), GatedCluster::unset(), 1).await;
     let http = pool.serve_http().await;
-    let refused = GetworkClient::connect(http, &path).await.err().unwrap();
-    assert!(
-        refused.0 == 503 && refused.1.contains("not set up"),
-        "{refused:?}"
-    );
+    assert_turned_away(http, &path, 503, "not set up").await;
 }
 
 #[tokio::test]
@@ -331,13 +293,8 @@ async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     pool.new_template(template_of(101, 2));
-    let job = loop {
-        let job = client.next_job().await;
-        if job.height == 101 {
-            break job;
-        }
-    };
-    let mut job = job;
+    while client.next_job().await.height != 101 {}
+    let mut job = client.job.clone().unwrap();
     job.work.timestamp_ms += 200;
     let block = job.solve(513, 2, true, 0);
     assert_eq!(client.submit(&block).await, Ok(()));
@@ -367,10 +324,7 @@ async fn messages_that_are_no_submissions_get_no_answer_and_end_the_connection_a
     assert_eq!(client.said().await, Said::Accepted, "the first answer");
     client.send("once too often").await;
     assert_eq!(client.last_words().await, "malformed");
-    until("it is counted", || {
-        pool.metric("disconnects_total", Some("malformed")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("malformed", 1.0).await;
 }
 
 #[tokio::test]
@@ -380,10 +334,7 @@ async fn a_message_that_is_too_long_ends_the_connection() {
     client.send("x".repeat(4 * 1024)).await;
     client.send("x".repeat(4 * 1024 + 1)).await;
     client.last_words().await;
-    until("it is counted", || {
-        pool.metric("disconnects_total", Some("oversized")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("oversized", 1.0).await;
 }
 
 #[tokio::test]
@@ -399,9 +350,7 @@ async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
     let silent = pool.getwork_miner(MINER, "silent").await;
     tokio::select! {
         _ = alive.last_words() => panic!("it answered"),
-        () = until("the other is closed", || {
-            pool.metric("disconnects_total", Some("idle")) == 1.0
-        }) => {}
+        () = pool.until_disconnects("idle", 1.0) => {}
     }
     drop(silent);
     assert!(alive.pings > 0);
@@ -413,19 +362,13 @@ async fn a_share_under_way_is_answered_before_the_shutdown() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let share = client.job.clone().unwrap().work;
-    pool.cluster.close();
-    let before = pool.cluster.arrived();
-    client.send_work(&share).await;
-    until("it is proposed", || pool.cluster.arrived() > before).await;
+    pool.cluster.hold_up(client.send_work(&share)).await;
     let (cluster, shutdown) = (pool.cluster.clone(), tokio::spawn(pool.server.shutdown()));
     cluster.open();
     assert_eq!(client.said().await, Said::Accepted);
     let words = client.last_words().await;
     assert!(words.contains("this node is stopping"), "{words}");
-    tokio::time::timeout(DEADLINE, shutdown)
-        .await
-        .unwrap()
-        .unwrap();
+    in_time(shutdown).await.unwrap();
 }
 
 #[tokio::test]
@@ -434,24 +377,14 @@ async fn a_shutdown_waits_until_the_connection_has_ended() {
     // It does not read, so it does not say goodbye either.
     let _client = pool.getwork_miner(MINER, "w").await;
     let registry = pool.registry.clone();
-    tokio::time::timeout(DEADLINE, pool.server.shutdown())
-        .await
-        .unwrap();
-    let families = registry.gather();
-    let open = families
-        .iter()
-        .find(|family| family.name() == "raftpool_stratum_connections")
-        .unwrap();
-    assert_eq!(open.get_metric()[0].get_gauge().get_value(), 0.0);
+    in_time(pool.server.shutdown()).await;
+    let open = metrics(&registry, "connections");
+    assert_eq!(open[0].get_gauge().get_value(), 0.0);
 }
 
 #[tokio::test]
 async fn difficulty_follows_the_miner_and_is_told_with_each_job() {
-    let pool = Pool::with(StratumConfig {
-        target_share_interval_ms: 60_000,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.target_share_interval_ms = 60_000).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let mut difficulty = 1;
     for _ in 0..50 {
@@ -487,9 +420,6 @@ async fn a_slow_reader_is_dropped_and_others_notice_nothing() {
     while honest.next_job().await.height != 101 {}
     let share = honest.job.clone().unwrap().work;
     assert_eq!(honest.submit(&share).await, Ok(()));
-    until("it is dropped", || {
-        pool.metric("disconnects_total", Some("slow")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("slow", 1.0).await;
     flood.await.unwrap();
 }

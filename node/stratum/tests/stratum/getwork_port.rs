@@ -2,19 +2,17 @@
 
 use raftpool_ledger::command::Scheme;
 use raftpool_stratum::{Encryption, Speaks, StratumConfig};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use crate::arrivals::proxy_header;
-use crate::harness::getwork::{GetworkClient, Said};
+use crate::harness::getwork::{GetworkClient, Said, assert_turned_away};
 use crate::harness::tls::*;
 use crate::harness::*;
 
 fn port(encryption: Encryption) -> StratumConfig {
-    let mut getwork = listener(encryption);
-    getwork.speaks = Speaks::Getwork;
     StratumConfig {
-        listeners: vec![getwork],
+        listeners: vec![listener(Speaks::Getwork, encryption)],
         ..config()
     }
 }
@@ -29,10 +27,7 @@ async fn mines(client: &mut GetworkClient) {
 async fn answer_to(pool: &Pool, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(pool.address()).await.unwrap();
     stream.write_all(request).await.unwrap();
-    let mut answer = Vec::new();
-    let read = tokio::time::timeout(DEADLINE, stream.read_to_end(&mut answer)).await;
-    let _ = read.expect("the connection stays open");
-    String::from_utf8_lossy(&answer).into_owned()
+    said(&mut stream).await
 }
 
 #[tokio::test]
@@ -59,7 +54,7 @@ async fn the_official_miner_mines_over_tls_on_the_listeners_terms() {
         words.is_empty() || words.contains("this port wants TLS"),
         "{words}"
     );
-    assert_eq!(pool.metric("disconnects_total", Some("plain_on_tls")), 1.0);
+    assert_eq!(pool.disconnects("plain_on_tls"), 1.0);
 }
 
 #[tokio::test]
@@ -80,7 +75,7 @@ async fn one_port_serves_plain_and_tls() {
     assert_eq!(pool.server.connections(), 2);
     drop((encrypted, plain));
     until("the places are free", || pool.server.connections() == 0).await;
-    assert_eq!(pool.metric("disconnects_total", Some("client")), 2.0);
+    assert_eq!(pool.disconnects("client"), 2.0);
     assert_eq!(pool.metric("connections", None), 0.0);
 }
 
@@ -139,8 +134,7 @@ async fn scheme_and_difficulty_are_said_in_the_address_of_the_websocket() {
     assert_eq!((miner.shares, miner.window_score), (1, 0), "solo");
     let path = format!("/getwork/{MINER}/rig1?scheme=prop");
     for server in [pool.address(), http] {
-        let refused = GetworkClient::connect(server, &path).await.err().unwrap();
-        assert!(refused.0 == 400 && refused.1.contains("unknown scheme"));
+        assert_turned_away(server, &path, 400, "unknown scheme").await;
     }
 }
 
@@ -172,23 +166,18 @@ async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
         assert_eq!(answer.matches("HTTP/1.1").count(), 1, "{answer}");
         until("its place is free", || pool.server.connections() == 0).await;
     }
-    assert_eq!(pool.metric("disconnects_total", Some("no_websocket")), 7.0);
+    assert_eq!(pool.disconnects("no_websocket"), 7.0);
     for slow in ["", "GET /getwork/"] {
         assert_eq!(answer_to(&pool, slow.as_bytes()).await, "");
         until("its place is free", || pool.server.connections() == 0).await;
     }
-    assert_eq!(pool.metric("disconnects_total", Some("hello")), 2.0);
+    assert_eq!(pool.disconnects("hello"), 2.0);
 
     let path = format!("/getwork/{MINER}/w");
     let mut client = GetworkClient::connect(pool.address(), &path).await.unwrap();
     client.next_job().await;
     mines(&mut client).await;
-    let refused = GetworkClient::connect(pool.address(), &path).await;
-    let refused = refused.err().unwrap();
-    assert!(
-        refused.0 == 503 && refused.1.contains("too many"),
-        "{refused:?}"
-    );
+    assert_turned_away(pool.address(), &path, 503, "too many").await;
 }
 
 #[tokio::test]
@@ -204,11 +193,6 @@ async fn a_shutdown_lets_miners_go_gently_and_waits_for_nobody_without_a_request
     };
     assert!(words.contains("this node is stopping"), "{words}");
     drop(client);
-    let mut rest = Vec::new();
-    let closed = tokio::time::timeout(DEADLINE, silent.read_to_end(&mut rest)).await;
-    assert!(closed.is_ok());
-    tokio::time::timeout(DEADLINE, shutdown)
-        .await
-        .unwrap()
-        .unwrap();
+    said(&mut silent).await;
+    in_time(shutdown).await.unwrap();
 }

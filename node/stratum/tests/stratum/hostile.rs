@@ -11,8 +11,7 @@ use crate::harness::*;
 /// A share of an honest miner goes through.
 async fn assert_alive(pool: &Pool) {
     let mut honest = pool.miner(OTHER_MINER, "x").await;
-    let job = honest.job.clone().unwrap();
-    assert!(is_accepted(&honest.submit(&job.id, 1).await));
+    assert!(is_accepted(&honest.share(1).await));
 }
 
 #[tokio::test]
@@ -26,10 +25,7 @@ async fn an_oversized_line_is_refused_and_the_connection_closed() {
         last.is_none_or(|last| last.contains("too long")),
         "closed with data unread"
     );
-    until("it is gone", || {
-        pool.metric("disconnects_total", Some("oversized")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("oversized", 1.0).await;
     assert_alive(&pool).await;
 }
 
@@ -50,11 +46,8 @@ async fn binary_data_is_refused_with_a_hint() {
     client
         .send_bytes(b"\x16\x03\x01\x02\x00\x01\xfc\xff\xfe\n")
         .await;
-    assert!(client.last_words().await.unwrap().contains("TLS"));
-    until("it is gone", || {
-        pool.metric("disconnects_total", Some("binary")) == 1.0
-    })
-    .await;
+    client.assert_closed_with("TLS").await;
+    pool.until_disconnects("binary", 1.0).await;
     assert_alive(&pool).await;
 }
 
@@ -77,19 +70,14 @@ async fn lines_that_are_no_requests_end_the_connection_after_some() {
         assert_eq!(refusal(&client.line().await).0, 20, "{line:.40}");
     }
     assert_eq!(client.raw_line().await, None);
-    until("it is gone", || {
-        pool.metric("disconnects_total", Some("malformed")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("malformed", 1.0).await;
     assert_alive(&pool).await;
 }
 
 #[tokio::test]
 async fn random_bytes_never_do_more_than_close_the_connection() {
-    let mut config = config();
     // So much garbage of one address would have it refused.
-    config.bans.garbage_per_ip = 0;
-    let pool = Pool::with(config).await;
+    let pool = Pool::configured(|config| config.bans.garbage_per_ip = 0).await;
     let seed = 0x5eed_u64;
     println!("seed {seed}");
     let mut random = seed;
@@ -127,11 +115,7 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
 
 #[tokio::test]
 async fn who_says_nothing_is_closed_with_a_reason() {
-    let pool = Pool::with(StratumConfig {
-        hello_timeout_ms: 100,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.hello_timeout_ms = 100).await;
     let mut silent = pool.connect().await;
     let mut half = pool.connect().await;
     half.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#)
@@ -139,28 +123,19 @@ async fn who_says_nothing_is_closed_with_a_reason() {
     let mut slow = pool.connect().await;
     slow.send_bytes(b"{\"id\":1,\"meth").await;
     for client in [&mut silent, &mut half, &mut slow] {
-        assert!(client.last_words().await.unwrap().contains("took too long"));
+        client.assert_closed_with("took too long").await;
     }
-    until("they are counted", || {
-        pool.metric("disconnects_total", Some("hello")) == 3.0
-    })
-    .await;
+    pool.until_disconnects("hello", 3.0).await;
 }
 
 #[tokio::test]
 async fn a_miner_that_went_silent_is_closed() {
-    let pool = Pool::with(StratumConfig {
-        idle_timeout_ms: 150,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.idle_timeout_ms = 150).await;
     let mut client = pool.miner(MINER, "x").await;
-    let words = client.last_words().await.unwrap();
-    assert!(words.contains("nothing came from the miner for"), "{words}");
-    until("it is counted", || {
-        pool.metric("disconnects_total", Some("idle")) == 1.0
-    })
-    .await;
+    client
+        .assert_closed_with("nothing came from the miner for")
+        .await;
+    pool.until_disconnects("idle", 1.0).await;
     assert_eq!(pool.server.connections(), 0);
 }
 
@@ -172,8 +147,7 @@ async fn miners_of_a_node_that_stops_are_told_so() {
     until("both are taken", || pool.server.connections() == 2).await;
     pool.server.shutdown().await;
     for client in [&mut miner, &mut new] {
-        let words = client.last_words().await.unwrap();
-        assert!(words.contains("this node is stopping"), "{words}");
+        client.assert_closed_with("this node is stopping").await;
     }
 }
 
@@ -200,10 +174,7 @@ async fn a_slow_reader_does_not_block_others() {
     let mut honest = pool.miner(OTHER_MINER, "x").await;
     pool.new_template(template(101));
     assert_eq!(honest.next_job().await.work_hash, template(101).work_hash.0);
-    until("it is dropped", || {
-        pool.metric("disconnects_total", Some("slow")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("slow", 1.0).await;
     flood.await.unwrap();
 }
 
@@ -218,20 +189,13 @@ async fn a_flood_does_not_keep_others_from_their_answers() {
     let mut flooder = pool.miner(MINER, "d=1000000").await;
     let job = flooder.job.clone().unwrap();
     let mut honest = pool.miner(OTHER_MINER, "x").await;
-    let mut lines = String::new();
-    for nonce in 0..400 {
-        lines += &format!(
-            "{{\"id\":{nonce},\"method\":\"mining.submit\",\"params\":[\"w\",\"{}\",\"{nonce:x}\"]}}\n",
-            job.id
-        );
-    }
+    let lines = share_lines(&job.id, 0..400);
     flooder.send_bytes(lines.as_bytes()).await;
     until("the flood is there", || {
         pool.metric("verification_queue", None) > 300.0
     })
     .await;
-    let job = honest.job.clone().unwrap();
-    assert!(is_accepted(&honest.submit(&job.id, 1).await));
+    assert!(is_accepted(&honest.share(1).await));
     assert!(
         pool.metric("verification_queue", None) > 100.0,
         "served before the flood was through"
@@ -240,11 +204,7 @@ async fn a_flood_does_not_keep_others_from_their_answers() {
 
 #[tokio::test]
 async fn a_stranger_is_read_slowly_and_a_miner_that_works_is_not() {
-    let pool = Pool::with(StratumConfig {
-        stranger_requests_per_second: 2,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.stranger_requests_per_second = 2).await;
     let mut worker = pool.miner(MINER, "x").await;
     let job = worker.job.clone().unwrap();
     let mut stranger = pool.miner(OTHER_MINER, "x").await;
@@ -270,11 +230,7 @@ async fn a_stranger_is_read_slowly_and_a_miner_that_works_is_not() {
 
 #[tokio::test]
 async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
-    let pool = Pool::with(StratumConfig {
-        shares_in_flight_per_connection: 3,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.shares_in_flight_per_connection = 3).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();
@@ -282,8 +238,7 @@ async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
     for nonce in 0..4 {
         ids.push(client.send_share(&job.id, nonce).await);
     }
-    let (code, message) = refusal(&client.answer(ids[3]).await);
-    assert!(code == 20 && message.contains("too many"), "{message}");
+    assert_refused(&client.answer(ids[3]).await, 20, "too many");
     pool.cluster.open();
     for id in &ids[..3] {
         assert!(is_accepted(&client.answer(*id).await));
@@ -296,21 +251,11 @@ async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
 
 #[tokio::test]
 async fn connections_are_limited_per_address_and_the_refused_are_told() {
-    let pool = Pool::with(StratumConfig {
-        connections_per_ip_max: 2,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.connections_per_ip_max = 2).await;
     let first = pool.miner(MINER, "x").await;
     let _second = pool.miner(MINER, "x").await;
     let mut third = pool.connect().await;
-    assert!(
-        third
-            .last_words()
-            .await
-            .unwrap()
-            .contains("too many connections")
-    );
+    third.assert_closed_with("too many connections").await;
     drop(first);
     until("a place is free", || pool.server.connections() == 1).await;
     assert_alive(&pool).await;
@@ -318,17 +263,12 @@ async fn connections_are_limited_per_address_and_the_refused_are_told() {
 
 #[tokio::test]
 async fn who_only_talks_and_never_authorizes_is_closed() {
-    let pool = Pool::with(StratumConfig {
-        requests_before_authorization_max: 5,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.requests_before_authorization_max = 5).await;
     let mut talker = pool.connect().await;
     for _ in 0..6 {
-        talker.send(r#"{"id":1,"method":"mining.ping"}"#).await;
+        talker.send(PING).await;
     }
-    let words = talker.last_words().await.unwrap();
-    assert!(words.contains("without being authorized"), "{words}");
+    talker.assert_closed_with("without being authorized").await;
     // A miner that is authorized may say as much as it likes.
     let mut miner = pool.miner(MINER, "x").await;
     for id in 10..30 {
@@ -348,26 +288,20 @@ async fn who_only_talks_over_many_connections_is_closed_too() {
     .await;
     // Four requests for each connection that may be open; this one has made two.
     let mut honest = pool.miner(MINER, "x").await;
-    let ping = r#"{"id":1,"method":"mining.ping"}"#;
     let mut talkers = [pool.connect().await, pool.connect().await];
     for talker in &mut talkers {
         for _ in 0..5 {
-            talker.send(ping).await;
+            talker.send(PING).await;
             assert_eq!(talker.line().await["method"], "mining.pong");
         }
     }
-    talkers[0].send(ping).await;
-    let words = talkers[0].last_words().await.unwrap();
-    assert!(words.contains("wait a minute"), "{words}");
-    let job = honest.job.clone().unwrap();
+    talkers[0].send(PING).await;
+    talkers[0].assert_closed_with("wait a minute").await;
     for id in 10..30 {
-        honest.send(ping).await;
-        assert!(is_accepted(&honest.submit(&job.id, id).await));
+        honest.send(PING).await;
+        assert!(is_accepted(&honest.share(id).await));
     }
-    until("it is counted", || {
-        pool.metric("disconnects_total", Some("too_fast")) == 1.0
-    })
-    .await;
+    pool.until_disconnects("too_fast", 1.0).await;
 }
 
 #[tokio::test]
@@ -385,12 +319,8 @@ async fn a_reconnecting_storm_is_slowed_down_and_told() {
     until("they are gone", || pool.server.connections() == 1).await;
     let words = pool.connect().await.last_words().await.unwrap();
     assert!(words.contains("wait a minute"), "{words}");
-    assert_eq!(
-        pool.metric("connections_refused_total", Some("too_fast")),
-        1.0
-    );
-    let job = honest.job.clone().unwrap();
-    assert!(is_accepted(&honest.submit(&job.id, 1).await));
+    assert_eq!(pool.not_taken("too_fast"), 1.0);
+    assert!(is_accepted(&honest.share(1).await));
 }
 
 #[tokio::test]
@@ -400,7 +330,7 @@ async fn connections_that_open_and_close_leave_nothing_behind() {
         drop(TcpStream::connect(pool.address()).await.unwrap());
     }
     until("all are gone", || {
-        pool.metric("disconnects_total", Some("client")) == 200.0 && pool.server.connections() == 0
+        pool.disconnects("client") == 200.0 && pool.server.connections() == 0
     })
     .await;
     assert!(pool.server.sessions().is_empty());
@@ -412,10 +342,7 @@ async fn a_share_of_a_miner_that_left_is_still_credited() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    pool.cluster.close();
-    let before = pool.cluster.arrived();
-    client.send_share(&job.id, 1).await;
-    until("it is proposed", || pool.cluster.arrived() > before).await;
+    pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
     drop(client);
     until("it is gone", || pool.server.connections() == 0).await;
     pool.cluster.open();

@@ -10,7 +10,7 @@ use crate::harness::*;
 #[tokio::test]
 async fn what_a_worker_is_refused_before_its_first_share_is_seen_and_then_booked() {
     let pool = Pool::start().await;
-    let mut client = pool.miner(&format!("{MINER}.rig1"), "d=4").await;
+    let mut client = pool.miner(&worker("rig1"), "d=4").await;
     let job = client.job.clone().unwrap();
     let bad = client.find_nonce(&job, 4, false, 0);
     for _ in 0..2 {
@@ -62,12 +62,9 @@ async fn a_login_that_is_refused_is_seen_by_the_owner_of_the_address() {
     pool.cluster
         .change_settings(|settings| settings.solo_offered = false);
     let mut client = pool.connect().await;
-    for number in 0..2 {
-        let line = format!(
-            r#"{{"id":{number},"method":"mining.authorize","params":["{MINER}.rig1","scheme=solo"]}}"#
-        );
-        client.send(&line).await;
-        assert_eq!(refusal(&client.answer(number).await).0, 24);
+    for _ in 0..2 {
+        let answer = client.authorize(&worker("rig1"), "scheme=solo").await;
+        assert_eq!(refusal(&answer).0, 24);
     }
     let [seen] = &pool.server.refused_workers_of(MINER)[..] else {
         panic!("one worker");
@@ -80,8 +77,8 @@ async fn a_login_that_is_refused_is_seen_by_the_owner_of_the_address() {
 #[tokio::test]
 async fn sessions_of_a_miner_end_with_their_connections() {
     let pool = Pool::start().await;
-    let first = pool.miner(&format!("{MINER}.a"), "x").await;
-    let second = pool.miner(&format!("{MINER}.b"), "x").await;
+    let first = pool.miner(&worker("a"), "x").await;
+    let second = pool.miner(&worker("b"), "x").await;
     let _other = pool.miner(&format!("{OTHER_MINER}.c"), "x").await;
     let names = || -> Vec<String> {
         let sessions = pool.server.sessions_of(MINER);

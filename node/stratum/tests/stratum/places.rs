@@ -15,8 +15,7 @@ fn small() -> StratumConfig {
 }
 
 async fn works(client: &mut Client, nonce: u64) {
-    let job = client.job.clone().unwrap();
-    assert!(is_accepted(&client.submit(&job.id, nonce).await));
+    assert!(is_accepted(&client.share(nonce).await));
 }
 
 /// A worker the ledger knows from then on, and that is not connected.
@@ -37,10 +36,11 @@ async fn who_never_authorizes_makes_room_the_oldest_first_and_is_told() {
     }
     let mut miner = pool.miner(MINER, "x").await;
     works(&mut miner, 1).await;
-    let words = silent[0].last_words().await.unwrap();
-    assert!(words.contains("has not authorized makes room"), "{words}");
+    silent[0]
+        .assert_closed_with("has not authorized makes room")
+        .await;
     assert_eq!(pool.metric("shed_total", Some("unauthorized")), 1.0);
-    assert_eq!(pool.metric("disconnects_total", Some("shed")), 1.0);
+    assert_eq!(pool.disconnects("shed"), 1.0);
     // The others are still there.
     silent[1].login(MINER, "x").await;
     assert_eq!(pool.server.connections(), 10);
@@ -54,23 +54,18 @@ async fn a_known_worker_finds_a_place_on_a_node_full_of_new_ones_and_then_keeps_
     for number in 0..10 {
         strangers.push(pool.miner(&format!("{MINER}.new{number}"), "x").await);
     }
-    let mut known = pool.miner(&format!("{MINER}.known"), "x").await;
+    let mut known = pool.miner(&worker("known"), "x").await;
     works(&mut known, 2).await;
-    let words = strangers[0].last_words().await.unwrap();
-    assert!(
-        words.contains("keeps its places for known workers"),
-        "{words}"
-    );
+    strangers[0]
+        .assert_closed_with("keeps its places for known workers")
+        .await;
     assert_eq!(pool.metric("shed_total", Some("new")), 1.0);
     for client in strangers.iter_mut().skip(1) {
         works(client, 3).await;
     }
     let words = pool.connect().await.last_words().await.unwrap();
     assert!(words.contains("as many connections as it may"), "{words}");
-    assert_eq!(
-        pool.metric("connections_refused_total", Some("too_many")),
-        1.0
-    );
+    assert_eq!(pool.not_taken("too_many"), 1.0);
     works(&mut known, 4).await;
 }
 
@@ -80,12 +75,13 @@ async fn a_known_name_without_work_makes_room_for_one_that_comes_to_work() {
     make_known(&pool, "known").await;
     let mut borrowed = Vec::new();
     for _ in 0..10 {
-        borrowed.push(pool.miner(&format!("{MINER}.known"), "x").await);
+        borrowed.push(pool.miner(&worker("known"), "x").await);
     }
-    let mut known = pool.miner(&format!("{MINER}.known"), "x").await;
+    let mut known = pool.miner(&worker("known"), "x").await;
     works(&mut known, 2).await;
-    let words = borrowed[0].last_words().await.unwrap();
-    assert!(words.contains("had no share accepted"), "{words}");
+    borrowed[0]
+        .assert_closed_with("had no share accepted")
+        .await;
     assert_eq!(pool.metric("shed_total", Some("known")), 1.0);
 }
 

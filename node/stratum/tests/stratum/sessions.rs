@@ -1,6 +1,8 @@
 //! Subscribing, authorizing, and everything that is not a share.
 
+use bech32::{Bech32, Hrp};
 use raftpool_ledger::command::Scheme;
+use serde_json::json;
 
 use crate::harness::*;
 
@@ -14,11 +16,7 @@ async fn first_lines_come_in_the_order_every_miner_needs() {
     let subscribed = client.raw_line().await.unwrap();
     let answer: serde_json::Value = serde_json::from_str(&subscribed).unwrap();
     let [session, extra_nonce] = [0, 1].map(|i| answer["result"][i].as_str().unwrap().to_owned());
-    let key = hex::encode(
-        *raftpool_chain::Address::parse(POOL, raftpool_chain::Network::Devnet)
-            .unwrap()
-            .public_key(),
-    );
+    let key = hex::encode(template(100).header.miner_key);
     assert!(!session.is_empty());
     assert_eq!(extra_nonce.len(), 64);
     assert_eq!(
@@ -75,18 +73,11 @@ async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
     let _worker = pool.miner(&format!("{MINER}.rig1"), "").await;
     let _both = pool.miner(&format!("{MINER}+2.rig2"), "x").await;
     let _password = pool.miner(&format!("{OTHER_MINER}/rig3"), "d=3").await;
-    let sessions: Vec<_> = pool
-        .server
-        .sessions()
-        .into_iter()
-        .map(|session| {
-            (
-                session.address,
-                session.worker,
-                session.difficulty,
-                session.agent,
-            )
-        })
+    let sessions = pool.server.sessions();
+    assert!(sessions.iter().all(|one| one.agent == "test/1.0"));
+    let seen: Vec<_> = sessions
+        .iter()
+        .map(|one| (&*one.address, &*one.worker, one.difficulty))
         .collect();
     let expected = [
         (MINER, "default", 1),
@@ -94,10 +85,7 @@ async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
         (MINER, "rig2", 2),
         (OTHER_MINER, "rig3", 3),
     ];
-    assert_eq!(
-        sessions,
-        expected.map(|(a, w, d)| (a.to_owned(), w.to_owned(), d, "test/1.0".to_owned()))
-    );
+    assert_eq!(seen, expected);
     assert_eq!(pool.server.connections(), 4);
 }
 
@@ -146,53 +134,8 @@ async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
 /// An address text with a valid checksum over any payload.
 fn reencoded(key: &[u8; 32], tail: &[u8]) -> String {
     let payload = [key.as_slice(), tail].concat();
-    let mut bits: Vec<u8> = Vec::new();
-    let (mut value, mut count) = (0u32, 0);
-    for byte in payload {
-        value = (value << 8) | u32::from(byte);
-        count += 8;
-        while count >= 5 {
-            count -= 5;
-            bits.push(((value >> count) & 31) as u8);
-        }
-    }
-    if count > 0 {
-        bits.push(((value << (5 - count)) & 31) as u8);
-    }
-    let prefix = "xet";
-    let mut all: Vec<u8> = prefix.bytes().map(|b| b >> 5).collect();
-    all.push(0);
-    all.extend(prefix.bytes().map(|b| b & 31));
-    all.extend(&bits);
-    all.extend([0; 6]);
-    let checksum = polymod(&all) ^ 1;
-    bits.extend((0..6).map(|i| ((checksum >> (5 * (5 - i))) & 31) as u8));
-    let charset = b"qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-    let data: String = bits
-        .iter()
-        .map(|b| charset[usize::from(*b)] as char)
-        .collect();
-    format!("{prefix}:{data}")
-}
-
-/// Checksum of BIP-173.
-fn polymod(values: &[u8]) -> u32 {
-    let generators = [
-        0x3b6a_57b2,
-        0x2650_8e6d,
-        0x1ea1_19fa,
-        0x3d42_33dd,
-        0x2a14_62b3,
-    ];
-    values.iter().fold(1, |sum: u32, value| {
-        let top = sum >> 25;
-        let next = ((sum & 0x1ff_ffff) << 5) ^ u32::from(*value);
-        generators
-            .iter()
-            .enumerate()
-            .filter(|(i, _)| (top >> i) & 1 == 1)
-            .fold(next, |sum, (_, generator)| sum ^ generator)
-    })
+    let text = bech32::encode::<Bech32>(Hrp::parse("xet").unwrap(), &payload).unwrap();
+    text.replacen('1', ":", 1)
 }
 
 #[tokio::test]
@@ -204,7 +147,7 @@ async fn a_miner_that_cannot_authorize_is_closed_after_three_tries() {
             .send(r#"{"id":2,"method":"mining.authorize","params":["nobody"]}"#)
             .await;
     }
-    assert!(client.last_words().await.unwrap().contains("\"code\":24"));
+    client.assert_closed_with("\"code\":24").await;
     until("it is gone", || pool.server.connections() == 0).await;
 }
 
@@ -212,8 +155,7 @@ async fn a_miner_that_cannot_authorize_is_closed_after_three_tries() {
 async fn schemes_are_chosen_by_password_and_unknown_ones_are_refused() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "scheme=solo").await;
-    let job = client.job.clone().unwrap();
-    assert!(is_accepted(&client.submit(&job.id, 1).await));
+    assert!(is_accepted(&client.share(1).await));
     let proposals = pool.cluster.memory.proposals();
     let shares = proposals.iter().find_map(|command| match &command.body {
         Some(raftpool_ledger::command::command::Body::CreditShares(credit)) => Some(&credit.shares),
@@ -222,28 +164,21 @@ async fn schemes_are_chosen_by_password_and_unknown_ones_are_refused() {
     assert_eq!(shares.unwrap()[0].scheme(), Scheme::Solo);
 
     let mut other = pool.connect().await;
-    other
-        .send(&format!(
-            r#"{{"id":2,"method":"mining.authorize","params":["{MINER}","scheme=pps"]}}"#
-        ))
-        .await;
-    let (code, message) = refusal(&other.line().await);
-    assert!(code == 24 && message.contains("pps"), "{message}");
+    other.send(&authorization(2, MINER, "scheme=pps")).await;
+    assert_refused(&other.line().await, 24, "pps");
 }
 
 #[tokio::test]
 async fn a_share_the_books_refuse_says_why() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "scheme=solo").await;
-    let job = client.job.clone().unwrap();
     pool.cluster
         .change_settings(|settings| settings.solo_offered = false);
-    let (code, message) = refusal(&client.submit(&job.id, 1).await);
-    assert!(code == 20 && message.contains("solo"), "{message}");
+    assert_refused(&client.share(1).await, 20, "solo");
     pool.cluster
         .change_settings(|settings| settings.solo_offered = true);
     assert!(
-        is_accepted(&client.submit(&job.id, 1).await),
+        is_accepted(&client.share(1).await),
         "never booked, so it may come again"
     );
 }
@@ -252,18 +187,8 @@ async fn a_share_the_books_refuse_says_why() {
 async fn a_second_authorize_may_only_repeat_the_address() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
-    client
-        .send(&format!(
-            r#"{{"id":3,"method":"mining.authorize","params":["{MINER}.other","x"]}}"#
-        ))
-        .await;
-    assert_eq!(client.answer(3).await["result"], true);
-    client
-        .send(&format!(
-            r#"{{"id":4,"method":"mining.authorize","params":["{OTHER_MINER}","x"]}}"#
-        ))
-        .await;
-    assert_eq!(refusal(&client.answer(4).await).0, 24);
+    assert!(is_accepted(&client.authorize(&worker("other"), "x").await));
+    assert_eq!(refusal(&client.authorize(OTHER_MINER, "x").await).0, 24);
     assert_eq!(pool.server.sessions()[0].address, MINER);
 }
 
@@ -281,21 +206,12 @@ async fn a_second_authorize_with_other_terms_is_refused_and_changes_nothing() {
         ("d=2,scheme=pplns", Some("scheme")),
         ("scheme=nonsense", Some("nonsense")),
     ];
-    for (id, (password, word)) in (10..).zip(cases) {
-        let request = format!(
-            r#"{{"id":{id},"method":"mining.authorize","params":["{MINER}.other","{password}"]}}"#
-        );
-        client.send(&request).await;
-        let answer = client.answer(id).await;
-        let Some(word) = word else {
-            assert_eq!(answer["result"], true, "{password}: {answer}");
-            continue;
-        };
-        let (code, message) = refusal(&answer);
-        assert!(
-            code == 24 && message.contains(word),
-            "{password}: {message}"
-        );
+    for (password, word) in cases {
+        let answer = client.authorize(&worker("other"), password).await;
+        match word {
+            None => assert_eq!(answer["result"], true, "{password}: {answer}"),
+            Some(word) => assert_refused(&answer, 24, word),
+        }
     }
     let job = client.job.clone().unwrap();
     let nonce = client.find_nonce(&job, 2, true, 0);
@@ -308,9 +224,7 @@ async fn what_is_refused_is_counted_by_a_few_reasons() {
     let pool = Pool::start().await;
     let _present = pool.miner(MINER, "x").await;
     let mut client = pool.connect().await;
-    let authorize = |user: &str, password: &str| {
-        format!(r#"{{"id":2,"method":"mining.authorize","params":["{user}","{password}"]}}"#)
-    };
+    let authorize = |user, password| authorization(2, user, password);
     for (line, reason) in [
         (authorize("nobody", "x"), "address"),
         (authorize(MINER, "scheme=nonsense"), "scheme"),
@@ -337,74 +251,43 @@ async fn what_is_refused_is_counted_by_a_few_reasons() {
 async fn other_messages_are_answered_harmlessly_and_never_end_a_connection() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
-    client.send(r#"{"id":5,"method":"mining.pong"}"#).await;
-    client
-        .send(r#"{"id":6,"method":"mining.hashrate","params":[1000]}"#)
-        .await;
-    client
-        .send(r#"{"id":null,"method":"mining.hashrate","params":[1000]}"#)
-        .await;
-    client
-        .send(r#"{"id":7,"method":"mining.extranonce.subscribe","params":[]}"#)
-        .await;
-    client.send("").await;
-    client
-        .send(r#"{"id":"s","method":"mining.nonsense","params":[]}"#)
-        .await;
-    client.send(r#"{"id":1,"result":"pong"}"#).await;
-    client.send("{\"id\":8,\"method\":\"mining.ping\"}\r").await;
-    let lines = [
-        client.line().await,
-        client.line().await,
-        client.line().await,
-        client.line().await,
-    ];
-    assert_eq!(lines[0], serde_json::json!({"id":6,"result":true}));
-    assert_eq!(lines[1], serde_json::json!({"id":7,"result":true}));
-    assert_eq!(
-        (lines[2]["id"].as_str(), refusal(&lines[2]).0),
-        (Some("s"), 20)
-    );
-    assert_eq!(lines[3], serde_json::json!({"id":8,"method":"mining.pong"}));
+    for line in [
+        r#"{"id":5,"method":"mining.pong"}"#,
+        r#"{"id":6,"method":"mining.hashrate","params":[1000]}"#,
+        r#"{"id":null,"method":"mining.hashrate","params":[1000]}"#,
+        r#"{"id":7,"method":"mining.extranonce.subscribe","params":[]}"#,
+        "",
+        r#"{"id":"s","method":"mining.nonsense","params":[]}"#,
+        r#"{"id":1,"result":"pong"}"#,
+        "{\"id\":8,\"method\":\"mining.ping\"}\r",
+    ] {
+        client.send(line).await;
+    }
+    assert_eq!(client.line().await, json!({"id":6,"result":true}));
+    assert_eq!(client.line().await, json!({"id":7,"result":true}));
+    let answer = client.line().await;
+    assert_eq!((answer["id"].as_str(), refusal(&answer).0), (Some("s"), 20));
+    assert_eq!(client.line().await, json!({"id":8,"method":"mining.pong"}));
 }
 
 #[tokio::test]
 async fn silent_miners_are_pinged_with_id_one() {
-    let pool = Pool::with(raftpool_stratum::StratumConfig {
-        ping_interval_ms: 20,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.ping_interval_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
-    assert_eq!(
-        client.raw_line().await.unwrap(),
-        r#"{"id":1,"method":"mining.ping"}"#
-    );
-    assert_eq!(
-        client.raw_line().await.unwrap(),
-        r#"{"id":1,"method":"mining.ping"}"#
-    );
+    assert_eq!(client.raw_line().await.unwrap(), PING);
+    assert_eq!(client.raw_line().await.unwrap(), PING);
 }
 
 #[tokio::test]
 async fn new_templates_become_jobs_and_old_ones_are_refreshed() {
-    let pool = Pool::with(raftpool_stratum::StratumConfig {
-        job_refresh_ms: 50,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.job_refresh_ms = 50).await;
     let mut client = pool.miner(MINER, "x").await;
     let first = client.job.clone().unwrap();
     let refreshed = client.next_job().await;
     assert_eq!(refreshed.work_hash, first.work_hash);
     assert!(refreshed.timestamp_ms > first.timestamp_ms && refreshed.id != first.id);
     pool.new_template(template(101));
-    loop {
-        let job = client.next_job().await;
-        if job.work_hash == template(101).work_hash.0 {
-            break;
-        }
-    }
+    while client.next_job().await.work_hash != template(101).work_hash.0 {}
 }
 
 #[tokio::test]
@@ -425,8 +308,7 @@ async fn a_miner_without_the_present_algorithm_is_told() {
     client
         .send(r#"{"id":1,"method":"mining.subscribe","params":["old",["xel/v2"]]}"#)
         .await;
-    let (code, message) = refusal(&client.line().await);
-    assert!(code == 20 && message.contains("xel/v3"), "{message}");
+    assert_refused(&client.line().await, 20, "xel/v3");
     assert_eq!(client.line().await["method"], "mining.print");
 }
 
@@ -435,13 +317,8 @@ async fn a_pool_without_settings_says_so() {
     let cluster = GatedCluster::unset();
     let pool = Pool::over(config(), cluster, 1).await;
     let mut client = pool.connect().await;
-    client
-        .send(&format!(
-            r#"{{"id":2,"method":"mining.authorize","params":["{MINER}","x"]}}"#
-        ))
-        .await;
-    let (code, message) = refusal(&client.line().await);
-    assert!(code == 20 && message.contains("not set up"), "{message}");
+    client.send(&authorization(2, MINER, "x")).await;
+    assert_refused(&client.line().await, 20, "not set up");
 }
 
 #[tokio::test]
@@ -449,17 +326,10 @@ async fn shutdown_answers_what_is_under_way() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    pool.cluster.close();
-    let before = pool.cluster.arrived();
-    let id = client.send_share(&job.id, 1).await;
-    until("the share is proposed", || pool.cluster.arrived() > before).await;
-    let Pool {
-        server, cluster, ..
-    } = pool;
-    let stopping = tokio::spawn(server.shutdown());
-    cluster.open();
+    let id = pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
+    let stopping = tokio::spawn(pool.server.shutdown());
+    pool.cluster.open();
     assert!(is_accepted(&client.answer(id).await));
-    let words = client.last_words().await.unwrap();
-    assert!(words.contains("this node is stopping"), "{words}");
+    client.assert_closed_with("this node is stopping").await;
     stopping.await.unwrap();
 }

@@ -103,16 +103,12 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
     }
     pool.new_template(template(104));
     client.next_job().await;
-    let (code, message) = refusal(&client.submit(&old.id, 104).await);
-    assert_eq!(code, 21);
-    assert!(message.contains("4 heights"), "{message}");
+    assert_refused(&client.submit(&old.id, 104).await, 21, "4 heights");
     // The same share later: older by one height, and not hashed again.
     pool.new_template(template(105));
     client.next_job().await;
     let hashed = pool.histogram("hash_seconds");
-    let (code, message) = refusal(&client.submit(&old.id, 104).await);
-    assert_eq!(code, 21);
-    assert!(message.contains("5 heights"), "{message}");
+    assert_refused(&client.submit(&old.id, 104).await, 21, "5 heights");
     assert_eq!(pool.histogram("hash_seconds"), hashed);
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 3);
     for (class, accepted, stale) in [("0", 0.0, 0.0), ("2", 1.0, 0.0), ("4", 0.0, 1.0)] {
@@ -126,11 +122,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
 #[tokio::test]
 async fn the_grace_may_be_none_and_reaches_eight_heights() {
     for (grace_heights, latest) in [(0, 100), (8, 108)] {
-        let pool = Pool::with(StratumConfig {
-            grace_heights,
-            ..config()
-        })
-        .await;
+        let pool = Pool::configured(|config| config.grace_heights = grace_heights).await;
         let mut client = pool.miner(MINER, "x").await;
         let old = client.job.clone().unwrap();
         if latest > 100 {
@@ -140,20 +132,14 @@ async fn the_grace_may_be_none_and_reaches_eight_heights() {
         assert!(is_accepted(&client.submit(&old.id, 1).await));
         pool.new_template(template(latest + 1));
         client.next_job().await;
-        let (code, message) = refusal(&client.submit(&old.id, 2).await);
-        assert_eq!(code, 21);
         let age = format!("{} heights old", grace_heights + 1);
-        assert!(message.contains(&age), "{message}");
+        assert_refused(&client.submit(&old.id, 2).await, 21, &age);
     }
 }
 
 #[tokio::test]
 async fn a_job_on_other_transactions_of_the_same_height_does_not_make_the_old_one_late() {
-    let pool = Pool::with(StratumConfig {
-        same_tips_interval_ms: 10,
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.same_tips_interval_ms = 10).await;
     let mut client = pool.miner(MINER, "x").await;
     let old = client.job.clone().unwrap();
     let mut changed = template(100);
@@ -173,14 +159,12 @@ async fn jobs_beyond_the_depth_of_stability_and_foreign_jobs_are_unknown() {
     client.next_job().await;
     pool.new_template(template(125));
     let present = client.next_job().await;
-    let (code, message) = refusal(&client.submit(&old.id, 1).await);
-    assert_eq!(code, 21);
-    assert!(message.contains("at least 25 heights old"), "{message}");
+    let answer = client.submit(&old.id, 1).await;
+    assert_refused(&answer, 21, "at least 25 heights old");
     let next = u64::from_str_radix(&present.id, 16).unwrap() + 1;
     assert_eq!(refusal(&client.submit(&format!("{next:x}"), 1).await).0, 21);
-    let (code, message) = refusal(&client.submit("ffffffffffffffff", 1).await);
-    assert_eq!(code, 21);
-    assert!(message.contains("another node"), "{message}");
+    let answer = client.submit("ffffffffffffffff", 1).await;
+    assert_refused(&answer, 21, "another node");
     assert_eq!(pool.metric("shares_total", Some("job_not_found")), 2.0);
     assert_eq!(pool.metric("shares_total", Some("stale")), 1.0);
 }
@@ -262,11 +246,10 @@ async fn without_hashing_every_well_formed_share_counts_once() {
     };
     let pool = Pool::with(config).await;
     let mut client = pool.miner(MINER, "x").await;
-    let job = client.job.clone().unwrap();
     for nonce in 0..50 {
-        assert!(is_accepted(&client.submit(&job.id, nonce).await));
+        assert!(is_accepted(&client.share(nonce).await));
     }
-    assert_eq!(refusal(&client.submit(&job.id, 7).await).0, 22);
+    assert_eq!(refusal(&client.share(7).await).0, 22);
     assert_eq!(pool.ledger_miner(MINER).unwrap().work, 50_000_000);
     assert!(pool.daemon.blocks.lock().is_empty());
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::arrivals::proxy_header;
+use crate::arrivals::{proxied, proxy_header};
 use crate::emulators::{Answer, Emulator, Kind, Wire};
 use crate::harness::tls::*;
 use crate::harness::*;
@@ -31,7 +31,7 @@ async fn submit_as(client: &mut Client, sender: &str, id: u64, nonce: u64) -> Va
 /// Over TCP and TLS: the first lines, jobs that follow each other closely, and answers amid them.
 #[tokio::test]
 async fn a_miner_that_keeps_one_line_of_each_read_mines() {
-    let pool = OnePort::start().await;
+    let pool = Pool::one_port().await;
     for (number, protection) in [(1, Protection::Plain), (2, Protection::Tls)] {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let name = format!("tnn-{protection:?}");
@@ -40,7 +40,7 @@ async fn a_miner_that_keeps_one_line_of_each_read_mines() {
         let miner = Emulator::login(Kind::TnnMiner2026, wire, &user, &name);
         let mut miner = miner.await.unwrap();
         for height in 0..5 {
-            pool.pool.new_template(template(100 + number * 10 + height));
+            pool.new_template(template(100 + number * 10 + height));
             let works = async {
                 miner.next_job().await.unwrap();
                 miner.share(true).await
@@ -49,7 +49,7 @@ async fn a_miner_that_keeps_one_line_of_each_read_mines() {
             let answer = answer.expect("it has difficulty and job in time");
             assert_eq!(answer, Ok(Answer::Accepted), "{name}");
         }
-        let worker = pool.pool.ledger_worker(MINER, &name).unwrap();
+        let worker = pool.ledger_worker(MINER, &name).unwrap();
         assert_eq!(worker.shares, 5);
     }
 }
@@ -78,9 +78,7 @@ async fn all_other_miners_get_their_first_lines_at_once() {
 async fn a_share_for_another_address_is_refused_and_booked_to_nobody() {
     let pool = Pool::start().await;
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
-    let authorize = json!({"id": 7, "method": "mining.authorize", "params": [OTHER_MINER, "x"]});
-    client.send(&authorize.to_string()).await;
-    assert_eq!(refusal(&client.answer(7).await).0, 24);
+    assert_eq!(refusal(&client.authorize(OTHER_MINER, "x").await).0, 24);
     for (id, sender) in [
         (10, format!("{OTHER_MINER}.friend")),
         (11, format!(" {OTHER_MINER}+5/friend")),
@@ -88,8 +86,8 @@ async fn a_share_for_another_address_is_refused_and_booked_to_nobody() {
         (13, format!("{OTHER_MINER}x")),
         (14, format!("{MINER}x")),
     ] {
-        let (code, words) = refusal(&submit_as(&mut client, &sender, id, id).await);
-        assert!(code == 24 && words.contains("another address"), "{words}");
+        let answer = submit_as(&mut client, &sender, id, id).await;
+        assert_refused(&answer, 24, "another address");
     }
     assert!(pool.ledger_miner(MINER).is_none() && pool.ledger_miner(OTHER_MINER).is_none());
     let own = [
@@ -156,8 +154,7 @@ async fn a_mail_address_is_booked_nowhere() {
     .enumerate()
     {
         let mut client = pool.miner(&format!("{MINER}.rig{number}{mail}"), "x").await;
-        let job = client.job.clone().unwrap();
-        assert!(is_accepted(&client.submit(&job.id, number as u64).await));
+        assert!(is_accepted(&client.share(number as u64).await));
     }
     let _getwork = pool.getwork_miner(MINER, "rig7%2Fanna@mail.example").await;
     let sessions = pool.server.sessions();
@@ -170,14 +167,7 @@ async fn a_mail_address_is_booked_nowhere() {
 
 #[tokio::test]
 async fn rigs_with_any_names_are_workers_of_their_own_and_told_their_names() {
-    let pool = Pool::with(StratumConfig {
-        bans: raftpool_stratum::BanConfig {
-            shares_min: 3,
-            ..config().bans
-        },
-        ..config()
-    })
-    .await;
+    let pool = Pool::configured(|config| config.bans.shares_min = 3).await;
     let mut clients = Vec::new();
     for name in ["Гараж", "Чердак", "rig#5", "rig(5)"] {
         let mut client = pool.connect().await;
@@ -194,8 +184,7 @@ async fn rigs_with_any_names_are_workers_of_their_own_and_told_their_names() {
         bad.send(r#"{"id":9,"method":"mining.submit","params":["w","zz","1"]}"#)
             .await;
     }
-    let words = bad.last_words().await.unwrap();
-    assert!(words.contains("banned"), "{words}");
+    bad.assert_closed_with("banned").await;
     for (nonce, client) in clients.iter_mut().enumerate() {
         pool.new_template(template(101 + nonce as u64));
         let job = client.next_job().await;
@@ -253,8 +242,7 @@ async fn a_line_that_is_not_utf_8_is_read_all_the_same() {
         line.extend_from_slice(b"\",\"x\"]}\n");
         client.send_bytes(&line).await;
         client.next_job().await;
-        let job = client.job.clone().unwrap();
-        assert!(is_accepted(&client.submit(&job.id, 1).await));
+        assert!(is_accepted(&client.share(1).await));
     }
     assert_eq!(pool.read(|view| view.workers(MINER, None, 10)).len(), 2);
 }
@@ -267,9 +255,7 @@ async fn a_proxy_that_is_not_listed_is_told_why_and_never_banned() {
     config.listeners.clear();
     for encryption in [Encryption::Plain, Encryption::Both, Encryption::Tls] {
         for speaks in [Speaks::Stratum, Speaks::Xatum, Speaks::Getwork] {
-            let mut door = listener(encryption);
-            door.speaks = speaks;
-            config.listeners.push(door);
+            config.listeners.push(listener(speaks, encryption));
         }
     }
     config.bans.garbage_per_ip = 2;
@@ -281,14 +267,9 @@ async fn a_proxy_that_is_not_listed_is_told_why_and_never_banned() {
             let mut proxy = TcpStream::connect(address).await.unwrap();
             proxy.write_all(&header).await.unwrap();
             proxy.write_all(b"{\"id\":1}\n").await.unwrap();
-            let mut words = Vec::new();
-            let read = tokio::time::timeout(DEADLINE, proxy.read_to_end(&mut words));
-            let _ = read.await.expect("it is closed");
+            said(&mut proxy).await;
             count += 1.0;
-            until("the cause is counted", || {
-                pool.metric("disconnects_total", Some("unlisted_proxy")) == count
-            })
-            .await;
+            pool.until_disconnects("unlisted_proxy", count).await;
         }
     }
     assert_eq!(pool.server.local_bans(), []);
@@ -297,17 +278,10 @@ async fn a_proxy_that_is_not_listed_is_told_why_and_never_banned() {
 
 #[tokio::test]
 async fn a_listed_proxy_with_an_old_header_is_told_so() {
-    let mut door = listener(Encryption::Plain);
-    door.proxied_from = vec!["127.0.0.0/8".parse().unwrap()];
-    let pool = Pool::with(StratumConfig {
-        listeners: vec![door],
-        ..config()
-    })
-    .await;
+    let pool = proxied(|_| {}).await;
     let mut proxy = pool.connect().await;
     proxy
         .send("PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077\r")
         .await;
-    let words = proxy.last_words().await.unwrap();
-    assert!(words.contains("version 1"), "{words}");
+    proxy.assert_closed_with("version 1").await;
 }

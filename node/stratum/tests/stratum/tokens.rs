@@ -1,25 +1,20 @@
 //! Tokens: whom an address lets in, and for how long.
 
+use raftpool_ledger::Outcome;
 use raftpool_ledger::command::MakeToken;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::compose;
 use raftpool_ledger::testing::{make_token, require_token, revoke_token};
 use raftpool_ledger::tokens::token_hash;
 
-use crate::harness::getwork::GetworkClient;
+use crate::harness::getwork::{GetworkClient, assert_turned_away};
 use crate::harness::*;
 
 const GARAGE: &str = "rpt_garage-0000000000000000000000000000000";
 const ATTIC: &str = "rpt_attic_00000000000000000000000000000000";
 
 fn command(pool: &Pool, body: Body) {
-    let command = compose("operator", 1, body);
-    let committed = pool.cluster.memory.propose_now(command).unwrap();
-    let outcome = committed.outcome;
-    assert!(
-        !matches!(outcome, raftpool_ledger::Outcome::Rejected(_)),
-        "{outcome:?}"
-    );
+    let outcome = pool.cluster.command(1, body);
+    assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
 }
 
 /// A pool in which `MINER` requires a token and has two.
@@ -31,41 +26,23 @@ async fn guarded() -> Pool {
     pool
 }
 
-/// The answer to an authorize request on this connection.
-async fn authorize(client: &mut Client, user: &str, password: &str) -> serde_json::Value {
-    let request =
-        format!(r#"{{"id":7,"method":"mining.authorize","params":["{user}","{password}"]}}"#);
-    client.send(&request).await;
-    client.answer(7).await
-}
-
-/// What somebody is told who is not let in.
-async fn refused(pool: &Pool, user: &str, password: &str) -> String {
-    let mut client = pool.connect().await;
-    let (code, message) = refusal(&authorize(&mut client, user, password).await);
-    assert_eq!(code, 24, "{message}");
-    message
-}
-
-fn ended(pool: &Pool) -> f64 {
-    pool.metric("disconnects_total", Some("token"))
+/// Somebody is not let in, with these words; all that it is told.
+async fn assert_kept_out(pool: &Pool, user: &str, password: &str, words: &str) -> String {
+    let answer = pool.connect().await.authorize(user, password).await;
+    assert_refused(&answer, 24, words);
+    refusal(&answer).1
 }
 
 #[tokio::test]
 async fn an_address_that_requires_a_token_lets_in_whoever_gives_one_and_nobody_else() {
     let pool = guarded().await;
-    assert!(
-        refused(&pool, MINER, "x")
-            .await
-            .contains("requires a token")
-    );
+    assert_kept_out(&pool, MINER, "x", "requires a token").await;
     for wrong in [
         "rpt_",
         "token=x",
         "rpt_Garage-0000000000000000000000000000000",
     ] {
-        let message = refused(&pool, MINER, wrong).await;
-        assert!(message.contains("no such token"), "{wrong}: {message}");
+        let message = assert_kept_out(&pool, MINER, wrong, "no such token").await;
         assert!(!message.contains(wrong), "a token is repeated");
     }
     assert_eq!(pool.metric("tokens_refused_total", Some("missing")), 1.0);
@@ -73,18 +50,14 @@ async fn an_address_that_requires_a_token_lets_in_whoever_gives_one_and_nobody_e
 
     let named = format!("d=4,token={ATTIC}");
     for password in [GARAGE, &named] {
-        let mut client = pool.miner(&format!("{MINER}.rig"), password).await;
+        let mut client = pool.miner(&worker("rig"), password).await;
         let job = client.job.clone().unwrap();
         let nonce = client.find_nonce(&job, job.difficulty, true, 0);
         assert!(is_accepted(&client.submit(&job.id, nonce).await));
     }
     // Nobody else's address is guarded by it, and no token opens two addresses.
     pool.miner(OTHER_MINER, "x").await;
-    assert!(
-        refused(&pool, OTHER_MINER, GARAGE)
-            .await
-            .contains("no such token")
-    );
+    assert_kept_out(&pool, OTHER_MINER, GARAGE, "no such token").await;
 }
 
 #[tokio::test]
@@ -99,20 +72,15 @@ async fn a_revoked_token_closes_its_connections_and_no_others() {
         last.contains("no such token") && last.contains("revoked"),
         "{last}"
     );
-    assert!(
-        refused(&pool, MINER, GARAGE)
-            .await
-            .contains("no such token")
-    );
+    assert_kept_out(&pool, MINER, GARAGE, "no such token").await;
 
     // A second change looks at everybody once more.
     command(&pool, make_token(OTHER_MINER, "rpt_unused"));
     command(&pool, revoke_token(OTHER_MINER, "rpt_unused"));
     for client in [&mut attic, &mut other] {
-        let job = client.job.clone().unwrap();
-        assert!(is_accepted(&client.submit(&job.id, 5).await));
+        assert!(is_accepted(&client.share(5).await));
     }
-    until("it is counted", || ended(&pool) == 1.0).await;
+    pool.until_disconnects("token", 1.0).await;
 }
 
 #[tokio::test]
@@ -121,16 +89,13 @@ async fn a_share_under_way_is_answered_before_its_token_closes_the_connection() 
     let mut client = pool.miner(MINER, GARAGE).await;
     let mut idle = pool.miner(MINER, GARAGE).await;
     let job = client.job.clone().unwrap();
-    pool.cluster.close();
-    let arrived = pool.cluster.arrived();
-    let id = client.send_share(&job.id, 5).await;
-    until("it is proposed", || pool.cluster.arrived() > arrived).await;
+    let id = pool.cluster.hold_up(client.send_share(&job.id, 5)).await;
     command(&pool, revoke_token(MINER, GARAGE));
     // Both are dismissed in one go, and this one has nothing to wait for.
-    assert!(idle.last_words().await.unwrap().contains("revoked"));
+    idle.assert_closed_with("revoked").await;
     pool.cluster.open();
     assert!(is_accepted(&client.answer(id).await));
-    assert!(client.last_words().await.unwrap().contains("revoked"));
+    client.assert_closed_with("revoked").await;
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
@@ -142,16 +107,9 @@ async fn a_requirement_closes_whoever_came_without_a_token() {
     let mut with = pool.miner(MINER, GARAGE).await;
     let mut other = pool.miner(OTHER_MINER, "x").await;
     command(&pool, require_token(MINER, true));
-    assert!(
-        without
-            .last_words()
-            .await
-            .unwrap()
-            .contains("requires a token")
-    );
+    without.assert_closed_with("requires a token").await;
     for client in [&mut with, &mut other] {
-        let job = client.job.clone().unwrap();
-        assert!(is_accepted(&client.submit(&job.id, 5).await));
+        assert!(is_accepted(&client.share(5).await));
     }
     command(&pool, require_token(MINER, false));
     pool.miner(MINER, "x").await;
@@ -169,13 +127,12 @@ async fn a_token_ends_at_its_time_and_holds_for_its_worker() {
     });
     command(&pool, token);
     command(&pool, require_token(MINER, true));
-    let message = refused(&pool, &format!("{MINER}.other"), GARAGE).await;
-    assert!(message.contains("worker \"rig\" only"), "{message}");
-    let rig = format!("{MINER}.rig");
+    assert_kept_out(&pool, &worker("other"), GARAGE, "worker \"rig\" only").await;
+    let rig = worker("rig");
     let mut client = pool.miner(&rig, GARAGE).await;
     pool.clock.advance(500_000);
-    assert!(client.last_words().await.unwrap().contains("expired"));
-    assert!(refused(&pool, &rig, GARAGE).await.contains("expired"));
+    client.assert_closed_with("expired").await;
+    assert_kept_out(&pool, &rig, GARAGE, "expired").await;
 }
 
 /// It was made when what cannot be shown was left out of names, and nothing stood for it.
@@ -190,15 +147,13 @@ async fn a_token_for_a_workers_former_name_lets_it_in_and_stays_good() {
     });
     command(&pool, token);
     command(&pool, make_token(MINER, ATTIC));
-    let message = refused(&pool, &format!("{MINER}.rig#6"), GARAGE).await;
-    assert!(message.contains("worker \"rig5\" only"), "{message}");
-    let mut client = pool.miner(&format!("{MINER}.rig#5"), GARAGE).await;
+    assert_kept_out(&pool, &worker("rig#6"), GARAGE, "worker \"rig5\" only").await;
+    let mut client = pool.miner(&worker("rig#5"), GARAGE).await;
     let mut attic = pool.miner(MINER, ATTIC).await;
     // Then everybody is looked at again.
     command(&pool, revoke_token(MINER, ATTIC));
-    assert!(attic.last_words().await.unwrap().contains("revoked"));
-    let job = client.job.clone().unwrap();
-    assert!(is_accepted(&client.submit(&job.id, 5).await));
+    attic.assert_closed_with("revoked").await;
+    assert!(is_accepted(&client.share(5).await));
 }
 
 #[tokio::test]
@@ -213,12 +168,7 @@ async fn getwork_takes_a_token_from_the_query_or_the_header() {
         // Nothing of a query is another part of a password.
         ("?token=x,scheme=nonsense", "no such token"),
     ] {
-        let refused = GetworkClient::connect(http, &format!("{path}{query}")).await;
-        let (status, text) = refused.err().unwrap();
-        assert!(
-            status == 400 && text.contains(word),
-            "{query}: {status} {text}"
-        );
+        assert_turned_away(http, &format!("{path}{query}"), 400, word).await;
     }
     let query = format!("{path}?x=1&token={GARAGE}");
     let mut client = GetworkClient::connect(http, &query).await.unwrap();
@@ -251,18 +201,12 @@ async fn whoever_is_refused_again_and_again_is_closed_on_and_a_good_token_is_not
     for _ in 0..10 {
         let mut client = pool.connect().await;
         for _ in 0..3 {
-            assert_eq!(
-                refusal(&authorize(&mut client, MINER, "rpt_guess").await).0,
-                24
-            );
+            assert_eq!(refusal(&client.authorize(MINER, "rpt_guess").await).0, 24);
         }
         assert_eq!(client.last_words().await, None);
     }
     let mut client = pool.connect().await;
-    assert_eq!(
-        refusal(&authorize(&mut client, MINER, "rpt_guess").await).0,
-        24
-    );
+    assert_eq!(refusal(&client.authorize(MINER, "rpt_guess").await).0, 24);
     assert_eq!(
         client.last_words().await,
         None,
@@ -277,9 +221,8 @@ async fn a_token_is_in_no_metric_and_in_no_command() {
     let pool = Pool::start().await;
     command(&pool, make_token(MINER, GARAGE));
     let mut client = pool.miner(MINER, GARAGE).await;
-    let job = client.job.clone().unwrap();
-    assert!(is_accepted(&client.submit(&job.id, 5).await));
-    refused(&pool, MINER, "rpt_wrong").await;
+    assert!(is_accepted(&client.share(5).await));
+    assert_kept_out(&pool, MINER, "rpt_wrong", "no such token").await;
     let metrics = format!("{:?}", pool.registry.gather());
     let commands = format!("{:?}", pool.cluster.memory.proposals());
     let sessions = format!("{:?}", pool.server.sessions());

@@ -1,17 +1,18 @@
 //! The Xatum dialect: what its miners need, and what a share may be.
 
 use raftpool_chain::MinerWork;
-use raftpool_stratum::{Encryption, Speaks, StratumConfig};
-use tokio::net::TcpStream;
+use raftpool_stratum::{Encryption, Speaks};
 
+use crate::getwork::spoiled;
+use crate::harness::tls::Protection::{Plain, Tls};
 use crate::harness::xatum::*;
 use crate::harness::*;
 
 /// Nonces count up from the job's, no other byte is touched, and it mines on after a hit.
 #[tokio::test]
 async fn the_reference_miner_mines_over_tls() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.miner("x").await;
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_miner("x").await;
     let job = client.job.clone().unwrap();
     let template = template(100);
     assert_eq!((&*job.algorithm, job.difficulty), ("xel/2", 1));
@@ -22,17 +23,17 @@ async fn the_reference_miner_mines_over_tls() {
         let (work, hash) = job.solve(1, true, nonce);
         assert_eq!(client.submit(&work, &hash).await, Ok(()));
     }
-    assert_eq!(pool.pool.ledger_worker(MINER, "x").unwrap().shares, 5);
-    let session = &pool.pool.server.sessions()[0];
+    assert_eq!(pool.ledger_worker(MINER, "x").unwrap().shares, 5);
+    let session = &pool.server.sessions()[0];
     assert_eq!((&*session.agent, session.accepted), ("XelMiner ALPHA", 5));
-    assert_eq!(pool.pool.metric("arrivals_total", Some("tls")), 1.0);
+    assert_eq!(pool.metric("arrivals_total", Some("tls")), 1.0);
 }
 
 /// It writes its hash backwards, and forgets the word before its shares.
 #[tokio::test]
 async fn tnn_miner_mines() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.connect().await;
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_client(Tls).await;
     client
         .send(&format!(
             r#"shake~{{"addr":"{MINER}+256","work":"tnn","agent":"tnn-miner 0.5","algos":["xel/1","xel/v3"]}}"#
@@ -46,54 +47,31 @@ async fn tnn_miner_mines() {
     let line = submission(&work, &hash);
     client.send(line.strip_prefix("submit~").unwrap()).await;
     assert_eq!(client.answer().await, Ok(()));
-    assert_eq!(pool.pool.ledger_worker(MINER, "tnn").unwrap().shares, 1);
+    assert_eq!(pool.ledger_worker(MINER, "tnn").unwrap().shares, 1);
 }
 
 #[tokio::test]
 async fn a_proxy_may_change_the_time_and_the_end_of_the_extra_nonce_and_nothing_else() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.miner("w").await;
-    let other = pool.miner("w").await.job.unwrap().work;
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_miner("w").await;
+    let other = pool.xatum_miner("w").await.job.unwrap().work;
     let work = client.job.clone().unwrap().work;
     let mut free = work;
     free.timestamp_ms += 1_000;
     free.extra_nonce[28..].fill(0xff);
     assert_eq!(client.submit(&free, &hash_of(&free)).await, Ok(()));
 
-    type Change = fn(&mut MinerWork);
-    let cases: [(&str, Change); 5] = [
-        ("job not found", |work| work.work_hash[3] ^= 1),
-        ("another key", |work| work.miner_key[0] ^= 1),
-        ("extra nonce", |work| work.extra_nonce[27] ^= 1),
-        ("before those of the block's parents", |work| {
-            work.timestamp_ms -= 1
-        }),
-        ("ahead of the daemon's clock", |work| {
-            work.timestamp_ms += 30_000
-        }),
-    ];
-    for (word, change) in cases {
-        let mut work = work;
-        change(&mut work);
+    for (word, work) in spoiled(work, other) {
         let reason = client.submit(&work, &hash_of(&work)).await.unwrap_err();
         assert!(reason.contains(word), "{reason}");
     }
-    let foreign = MinerWork {
-        extra_nonce: other.extra_nonce,
-        ..work
-    };
-    let reason = client
-        .submit(&foreign, &hash_of(&foreign))
-        .await
-        .unwrap_err();
-    assert!(reason.contains("extra nonce"), "{reason}");
-    assert_eq!(pool.pool.ledger_miner(MINER).unwrap().shares, 1);
+    assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
 async fn a_claimed_hash_never_speaks_for_a_share() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.connect().await;
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_client(Tls).await;
     client.shake(&format!("{MINER}+4"), "w").await;
     let job = client.next_job().await;
     let (low, low_hash) = job.solve(4, false, 0);
@@ -101,24 +79,18 @@ async fn a_claimed_hash_never_speaks_for_a_share() {
     let refused = Err("low difficulty share: its job asks for 4".to_owned());
 
     // It says itself that it is low, so it is not hashed.
-    let low_hash_both_ways = {
-        let mut hash = low_hash;
-        hash[31] |= 0xc0;
-        hash
-    };
+    let mut low_hash_both_ways = low_hash;
+    low_hash_both_ways[31] |= 0xc0;
     assert_eq!(client.submit(&low, &low_hash_both_ways).await, refused);
-    assert_eq!(pool.pool.histogram("hash_seconds"), 0);
+    assert_eq!(pool.histogram("hash_seconds"), 0);
     // Whatever it says, it is hashed.
     assert_eq!(client.submit(&low, &[0; 32]).await, refused);
     assert_eq!(client.submit(&low, &good_hash).await, refused);
     assert_eq!(client.submit(&good, &good_hash).await, Ok(()));
     let duplicate = Err("duplicate share".to_owned());
     assert_eq!(client.submit(&good, &good_hash).await, duplicate);
-    assert_eq!(pool.pool.ledger_miner(MINER).unwrap().shares, 1);
-    assert_eq!(
-        pool.pool.metric("shares_total", Some("low_difficulty")),
-        3.0
-    );
+    assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
+    assert_eq!(pool.metric("shares_total", Some("low_difficulty")), 3.0);
     // A hash that is none is nothing but left out.
     let (again, _) = job.solve(4, true, good.nonce + 1);
     let line = submission(&again, &[0; 32]).replace(&"00".repeat(32), "none");
@@ -128,12 +100,12 @@ async fn a_claimed_hash_never_speaks_for_a_share() {
 
 #[tokio::test]
 async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.miner("w").await;
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_miner("w").await;
     let old = client.job.clone().unwrap().work;
     for (height, is_taken) in [(103, true), (104, false), (125, false)] {
         let newest = template(height);
-        pool.pool.new_template(newest.clone());
+        pool.new_template(newest.clone());
         while client.job.as_ref().unwrap().work.work_hash != newest.work_hash.0 {
             client.next_job().await;
         }
@@ -148,30 +120,27 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
             (answer, _) => panic!("{height}: {answer:?}"),
         }
     }
-    assert_eq!(pool.pool.ledger_miner(MINER).unwrap().shares, 1);
+    assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
 async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
-    let pool = XatumPool::start().await;
-    let mut client = pool.miner("w").await;
-    pool.pool.new_template(template_of(101, 2));
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_miner("w").await;
+    pool.new_template(template_of(101, 2));
     let mut job = client.next_job().await;
     job.work.timestamp_ms += 200;
     let (block, hash) = job.solve(2, true, 0);
     assert_eq!(client.submit(&block, &hash).await, Ok(()));
-    until("it is submitted", || {
-        pool.pool.daemon.blocks.lock().len() == 1
-    })
-    .await;
-    let header = pool.pool.daemon.blocks.lock()[0].clone();
+    until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
+    let header = pool.daemon.blocks.lock()[0].clone();
     assert_eq!((header.miner_work(), header.height), (block, 101));
-    assert_eq!(pool.pool.totals().blocks, 1);
+    assert_eq!(pool.totals().blocks, 1);
 }
 
 #[tokio::test]
 async fn the_handshake_comes_first_and_there_is_one_try() {
-    let pool = XatumPool::start().await;
+    let pool = Pool::one_port().await;
     let share = submission(&MinerWork::from_bytes(&[0; 112]), &[0; 32]);
     let wrong = MINER.replacen("sfv", "sfw", 1);
     for (line, word) in [
@@ -189,22 +158,21 @@ async fn the_handshake_comes_first_and_there_is_one_try() {
             "unknown scheme",
         ),
     ] {
-        let mut client = pool.connect().await;
+        let mut client = pool.xatum_client(Tls).await;
         client.send(line).await;
         // It goes on as if it had been let in.
         client.send(&share).await;
-        let (text, level) = client.last_words().await.unwrap();
-        assert!(text.contains(word) && level == 3, "{line}: {text}");
+        client.assert_closed_with(word).await;
     }
-    assert_eq!(pool.pool.server.sessions(), []);
-    assert_eq!(pool.pool.metric("shares_total", None), 0.0);
+    assert_eq!(pool.server.sessions(), []);
+    assert_eq!(pool.metric("shares_total", None), 0.0);
 }
 
 #[tokio::test]
 async fn a_handshake_says_what_stratum_miners_say_in_user_and_password() {
-    let pool = XatumPool::start().await;
-    pool.pool.new_template(template_of(101, 1_000));
-    let mut client = pool.connect().await;
+    let pool = Pool::one_port().await;
+    pool.new_template(template_of(101, 1_000));
+    let mut client = pool.xatum_client(Tls).await;
     client
         .send(&format!(
             r#"shake~{{"addr":"{MINER}.rig1+9","pass":"scheme=solo"}}"#
@@ -214,19 +182,18 @@ async fn a_handshake_says_what_stratum_miners_say_in_user_and_password() {
     assert_eq!((&*job.algorithm, job.difficulty), ("xel/2", 9));
     let (work, hash) = job.solve(9, true, 0);
     assert_eq!(client.submit(&work, &hash).await, Ok(()));
-    let miner = pool.pool.ledger_miner(MINER).unwrap();
+    let miner = pool.ledger_miner(MINER).unwrap();
     assert_eq!((miner.shares, miner.window_score), (1, 0), "solo");
-    assert_eq!(&*pool.pool.server.sessions()[0].worker, "rig1");
+    assert_eq!(&*pool.server.sessions()[0].worker, "rig1");
 }
 
 #[tokio::test]
 async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
-    let pool = XatumPool::start().await;
-    let mut stratum = pool.pool.miner(OTHER_MINER, "x").await;
-    let mut encrypted = pool.miner("tls").await;
+    let pool = Pool::one_port().await;
+    let mut stratum = pool.miner(OTHER_MINER, "x").await;
+    let mut encrypted = pool.xatum_miner("tls").await;
     // As behind a proxy that ends TLS.
-    let stream = TcpStream::connect(pool.pool.address()).await.unwrap();
-    let mut plain = XatumClient::over(stream);
+    let mut plain = pool.xatum_client(Plain).await;
     plain.send("").await;
     plain.shake(MINER, "plain").await;
     plain.next_job().await;
@@ -243,42 +210,35 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
 
 #[tokio::test]
 async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
-    let pool = XatumPool::with(|config| {
+    let pool = Pool::with_tls(Encryption::Both, |config| {
         config.listeners[0].speaks = Speaks::Xatum;
         config.connections_per_ip_max = 3;
     })
     .await;
-    let mut miner = pool.miner("w").await;
-    let mut stratum = pool.connect().await;
-    stratum
-        .send(r#"{"id":1,"method":"mining.subscribe"}"#)
-        .await;
+    let mut miner = pool.xatum_miner("w").await;
+    let mut stratum = pool.xatum_client(Tls).await;
+    stratum.send(SUBSCRIBE).await;
     let (text, _) = stratum.last_words().await.unwrap();
     assert!(
         text.contains("share needs") || text.contains("handshake"),
         "{text}"
     );
     // Everywhere else there is time until the test gives up.
-    let mut silent = pool.connect().await;
-    let (text, level) = silent.last_words().await.unwrap();
-    assert!(text.contains("took too long") && level == 3, "{text}");
+    let mut silent = pool.xatum_client(Tls).await;
+    silent.assert_closed_with("took too long").await;
     let (work, hash) = miner.job.clone().unwrap().solve(1, true, 0);
     assert_eq!(miner.submit(&work, &hash).await, Ok(()));
 
-    let _more = [pool.connect().await, pool.connect().await];
-    let stream = TcpStream::connect(pool.pool.address()).await.unwrap();
-    let (text, level) = XatumClient::over(stream).last_words().await.unwrap();
-    assert!(
-        text.contains("too many connections") && level == 3,
-        "{text}"
-    );
+    let _more = [pool.xatum_client(Tls).await, pool.xatum_client(Tls).await];
+    let mut one_more = pool.xatum_client(Plain).await;
+    one_more.assert_closed_with("too many connections").await;
 }
 
 #[tokio::test]
 async fn rubbish_costs_the_connection_and_nobody_else() {
-    let pool = XatumPool::start().await;
-    let mut honest = pool.miner("honest").await;
-    let mut client = pool.miner("w").await;
+    let pool = Pool::one_port().await;
+    let mut honest = pool.xatum_miner("honest").await;
+    let mut client = pool.xatum_miner("w").await;
     let deep = format!("submit~{}", "[".repeat(15_000));
     // What is only unknown is no rubbish.
     for line in ["hashrate~{\"h\":1}", "", "pong~{}", "pong~", "print~7"] {
@@ -300,7 +260,7 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
     }
     assert_eq!(client.said().await, Said::Closed);
 
-    let mut client = pool.miner("w").await;
+    let mut client = pool.xatum_miner("w").await;
     for data in ["", "zz", "?"] {
         client.send(&format!(r#"submit~{{"data":"{data}"}}"#)).await;
         assert!(client.answer().await.unwrap_err().contains("112 bytes"));
@@ -308,15 +268,12 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
     client.send(&"a".repeat(20 * 1024)).await;
     let (text, level) = client.last_words().await.unwrap_or(("long".into(), 3));
     assert!(text.contains("long") && level == 3, "{text}");
-    let mut client = pool.miner("w").await;
+    let mut client = pool.xatum_miner("w").await;
     client.send_bytes(b"submit~\xff\xfe\n").await;
     let (text, _) = client.last_words().await.unwrap();
     assert!(text.contains("not text"), "{text}");
     for reason in ["malformed", "oversized", "binary"] {
-        until("it is counted", || {
-            pool.pool.metric("disconnects_total", Some(reason)) == 1.0
-        })
-        .await;
+        pool.until_disconnects(reason, 1.0).await;
     }
     let (work, hash) = honest.job.clone().unwrap().solve(1, true, 0);
     assert_eq!(honest.submit(&work, &hash).await, Ok(()));
@@ -324,13 +281,13 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
 
 #[tokio::test]
 async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
-    let pool = XatumPool::with(|config| {
+    let pool = Pool::with_tls(Encryption::Both, |config| {
         config.idle_timeout_ms = 400;
         config.ping_interval_ms = 100;
     })
     .await;
-    let mut alive = pool.miner("alive").await;
-    let silent = pool.miner("silent").await;
+    let mut alive = pool.xatum_miner("alive").await;
+    let silent = pool.xatum_miner("silent").await;
     let answer = async {
         loop {
             match alive.said().await {
@@ -342,53 +299,39 @@ async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
     };
     tokio::select! {
         () = answer => {}
-        () = until("the other is closed", || {
-            pool.pool.metric("disconnects_total", Some("idle")) == 1.0
-        }) => {}
+        () = pool.until_disconnects("idle", 1.0) => {}
     }
     drop(silent);
-    assert_eq!(pool.pool.server.sessions()[0].worker, "alive");
+    assert_eq!(pool.server.sessions()[0].worker, "alive");
     alive.send("ping~{}").await;
 }
 
 #[tokio::test]
 async fn a_share_under_way_is_answered_before_the_shutdown() {
-    let XatumPool { pool, files } = XatumPool::start().await;
-    let stream = TcpStream::connect(pool.address()).await.unwrap();
-    let stream = tls::handshake(stream, &files.trusted).await.unwrap();
-    let mut client = XatumClient::over(stream);
+    let pool = Pool::one_port().await;
+    let mut client = pool.xatum_client(Tls).await;
     client.shake(MINER, "w").await;
     let (work, hash) = client.next_job().await.solve(1, true, 0);
-    pool.cluster.close();
-    let before = pool.cluster.arrived();
-    client.send(&submission(&work, &hash)).await;
-    until("it is proposed", || pool.cluster.arrived() > before).await;
+    pool.cluster
+        .hold_up(client.send(&submission(&work, &hash)))
+        .await;
     let (cluster, shutdown) = (pool.cluster.clone(), tokio::spawn(pool.server.shutdown()));
     cluster.open();
     assert_eq!(client.answer().await, Ok(()));
-    let (words, level) = client.last_words().await.unwrap();
-    assert!(
-        words.contains("this node is stopping") && level == 3,
-        "{words}"
-    );
-    tokio::time::timeout(DEADLINE, shutdown)
-        .await
-        .unwrap()
-        .unwrap();
+    client.assert_closed_with("this node is stopping").await;
+    in_time(shutdown).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_plain_miner_is_told_by_a_tls_port_for_xatum_what_it_wants() {
-    let pool = XatumPool::with(|config: &mut StratumConfig| {
+    let pool = Pool::with_tls(Encryption::Tls, |config| {
         config.listeners[0].speaks = Speaks::Xatum;
-        config.listeners[0].encryption = Encryption::Tls;
     })
     .await;
-    let stream = TcpStream::connect(pool.pool.address()).await.unwrap();
-    let mut plain = XatumClient::over(stream);
+    let mut plain = pool.xatum_client(Plain).await;
     plain.shake(MINER, "w").await;
     let words = plain.last_words().await;
     assert!(words.is_none_or(|(text, _)| text.contains("wants TLS")));
-    let counted = pool.pool.metric("disconnects_total", Some("plain_on_tls"));
+    let counted = pool.disconnects("plain_on_tls");
     assert_eq!(counted, 1.0);
 }

@@ -13,7 +13,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::tls::handshake;
-use super::{MINER, OTHER_MINER, Wire};
+use super::{MINER, OTHER_MINER, Wire, share_line};
 
 /// Shares an attacker sends without waiting for answers.
 const WINDOW: u64 = 64;
@@ -113,7 +113,7 @@ async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) 
     Some(())
 }
 
-async fn connect(server: SocketAddr, source: Ipv4Addr) -> Option<TcpStream> {
+pub async fn connect(server: SocketAddr, source: Ipv4Addr) -> Option<TcpStream> {
     let socket = TcpSocket::new_v4().ok()?;
     socket.bind((source, 0).into()).ok()?;
     let stream = socket.connect(server).await.ok()?;
@@ -140,7 +140,7 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
                 Attack::DuplicateShares => 1,
                 _ => nonce,
             };
-            out += &submission(nonce, &job, found);
+            out += &share_line(nonce, &job, found);
         }
         wire.write_all(out.as_bytes()).await.ok()?;
         line.clear();
@@ -188,12 +188,6 @@ async fn log_in(
          {{\"id\":2,\"method\":\"mining.authorize\",\"params\":[\"{miner}\",\"{worker}\",\"{password}\"]}}\n"
     );
     wire.write_all(hello.as_bytes()).await.ok()
-}
-
-fn submission(id: u64, job: &str, nonce: u64) -> String {
-    format!(
-        "{{\"id\":{id},\"method\":\"mining.submit\",\"params\":[\"w\",\"{job}\",\"{nonce:x}\"]}}\n"
-    )
 }
 
 /// The job's name when a line announces one.
@@ -274,7 +268,7 @@ impl Honest {
         }
         self.nonce += 1;
         let id = 100_000 + self.nonce;
-        let request = submission(id, &self.job, self.nonce);
+        let request = share_line(id, &self.job, self.nonce);
         let started = Instant::now();
         let sent = self.wire.write_all(request.as_bytes()).await;
         sent.map_err(|error| error.to_string())?;

@@ -4,12 +4,19 @@ use std::net::SocketAddr;
 
 use raftpool_chain::MinerWork;
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use serde_json::{Value, json};
 use tokio::io::{
-    AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf, WriteHalf,
+    AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf,
+    WriteHalf,
 };
 use tokio::net::TcpStream;
 
-use super::DEADLINE;
+use super::{DEADLINE, in_time};
+
+pub const PING: &str = r#"{"id":1,"method":"mining.ping"}"#;
+/// A subscription that says nothing about its miner.
+pub const SUBSCRIBE: &str = r#"{"id":1,"method":"mining.subscribe"}"#;
+const HELLO: &str = r#"{"id":1,"method":"mining.subscribe","params":["test/1.0",["xel/v3"]]}"#;
 
 /// A job as a miner reads it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,6 +41,8 @@ pub struct Client {
     pub miner_key: [u8; 32],
     pub difficulty: u64,
     pub job: Option<ClientJob>,
+    /// What shares are for that name no job: a later one may be harder.
+    first_job: Option<String>,
     next_id: u64,
     /// Scripts are short: one that still reads then waits for something that never comes.
     deadline: tokio::time::Instant,
@@ -56,6 +65,7 @@ impl Client {
             miner_key: [0; 32],
             difficulty: 0,
             job: None,
+            first_job: None,
             next_id: 100,
             deadline: tokio::time::Instant::now() + DEADLINE,
         }
@@ -87,7 +97,7 @@ impl Client {
         }
     }
 
-    pub async fn line(&mut self) -> serde_json::Value {
+    pub async fn line(&mut self) -> Value {
         let line = self.raw_line().await.expect("the connection was closed");
         serde_json::from_str(&line).unwrap()
     }
@@ -101,8 +111,14 @@ impl Client {
         last
     }
 
+    /// Reads until the server closes, which says these words last.
+    pub async fn assert_closed_with(&mut self, words: &str) {
+        let last = self.last_words().await.expect(words);
+        assert!(last.contains(words), "no \"{words}\" in {last}");
+    }
+
     /// Reads until an answer with this id comes, noting jobs on the way.
-    pub async fn answer(&mut self, id: u64) -> serde_json::Value {
+    pub async fn answer(&mut self, id: u64) -> Value {
         loop {
             let line = self.line().await;
             if line["method"].is_null() && line["id"] == id {
@@ -112,25 +128,33 @@ impl Client {
         }
     }
 
+    /// Sends an authorize request and waits for its answer.
+    pub async fn authorize(&mut self, user: &str, password: &str) -> Value {
+        self.next_id += 1;
+        let id = self.next_id;
+        self.send(&authorization(id, user, password)).await;
+        self.answer(id).await
+    }
+
+    /// Logs in and waits for the first job.
+    pub async fn logged_in(mut self, user: &str, password: &str) -> Self {
+        self.login(user, password).await;
+        self.next_job().await;
+        self
+    }
+
     pub async fn login(&mut self, user: &str, password: &str) {
-        self.send(r#"{"id":1,"method":"mining.subscribe","params":["test/1.0",["xel/v3"]]}"#)
-            .await;
-        let request =
-            format!(r#"{{"id":2,"method":"mining.authorize","params":["{user}","{password}"]}}"#);
-        self.send(&request).await;
+        self.ask_in(user, password).await;
         let subscribed = self.line().await;
         self.extra_nonce = bytes32(&subscribed["result"][1]);
         self.miner_key = bytes32(&subscribed["result"][3]);
-        assert_eq!(self.line().await, serde_json::json!({"id":2,"result":true}));
+        assert_eq!(self.line().await, json!({"id":2,"result":true}));
     }
 
     /// Asks to be let in, and does not wait for the answer.
     pub async fn ask_in(&mut self, user: &str, password: &str) {
-        let request = format!(
-            "{}\n{{\"id\":2,\"method\":\"mining.authorize\",\"params\":[\"{user}\",\"{password}\"]}}",
-            r#"{"id":1,"method":"mining.subscribe","params":["test/1.0",["xel/v3"]]}"#
-        );
-        self.send(&request).await;
+        let authorization = authorization(2, user, password);
+        self.send(&format!("{HELLO}\n{authorization}")).await;
     }
 
     /// Whether a job comes before the connection ends.
@@ -145,21 +169,19 @@ impl Client {
 
     /// Waits for the next job.
     pub async fn next_job(&mut self) -> ClientJob {
-        loop {
-            let line = self.line().await;
-            if self.note(&line) {
-                return self.job.clone().unwrap();
-            }
-        }
+        assert!(self.next_job_or_end().await, "the connection was closed");
+        self.job.clone().unwrap()
     }
 
-    fn note(&mut self, line: &serde_json::Value) -> bool {
+    fn note(&mut self, line: &Value) -> bool {
         let params = &line["params"];
         match line["method"].as_str() {
             Some("mining.set_difficulty") => self.difficulty = params[0].as_u64().unwrap(),
             Some("mining.notify") => {
+                let id = params[0].as_str().unwrap();
+                self.first_job.get_or_insert_with(|| id.into());
                 self.job = Some(ClientJob {
-                    id: params[0].as_str().unwrap().into(),
+                    id: id.into(),
                     timestamp_ms: u64::from_str_radix(params[1].as_str().unwrap(), 16).unwrap(),
                     work_hash: bytes32(&params[2]),
                     algorithm: params[3].as_str().unwrap().into(),
@@ -184,48 +206,84 @@ impl Client {
 
     /// The first nonce from `from` on whose difficulty is, or is not, at least `difficulty`.
     pub fn find_nonce(&self, job: &ClientJob, difficulty: u64, meets: bool, from: u64) -> u64 {
-        let target = Difficulty::from_u64(difficulty).unwrap().target();
-        let mut hasher = Hasher::new();
-        let mut solves = |nonce| {
-            let hash = hasher
-                .hash(Algorithm::V3, &self.work(job, nonce).to_bytes())
-                .unwrap();
-            target.is_met_by(&hash) == meets
-        };
-        (from..).find(|nonce| solves(*nonce)).unwrap()
+        solve(self.work(job, from), difficulty, meets).0.nonce
     }
 
     /// Sends a share and returns the id of its request.
     pub async fn send_share(&mut self, job: &str, nonce: u64) -> u64 {
         self.next_id += 1;
         let id = self.next_id;
-        let request = format!(
-            r#"{{"id":{id},"method":"mining.submit","params":["w","{job}","{nonce:016x}"]}}"#
-        );
-        self.send(&request).await;
+        self.send_bytes(share_line(id, job, nonce).as_bytes()).await;
         id
     }
 
     /// Sends a share and waits for its answer.
-    pub async fn submit(&mut self, job: &str, nonce: u64) -> serde_json::Value {
+    pub async fn submit(&mut self, job: &str, nonce: u64) -> Value {
         let id = self.send_share(job, nonce).await;
         self.answer(id).await
     }
+
+    /// The same for its first job.
+    pub async fn share(&mut self, nonce: u64) -> Value {
+        let job = self.first_job.clone().unwrap();
+        self.submit(&job, nonce).await
+    }
 }
 
-pub fn bytes32(value: &serde_json::Value) -> [u8; 32] {
+pub fn authorization(id: u64, user: &str, password: &str) -> String {
+    format!(r#"{{"id":{id},"method":"mining.authorize","params":["{user}","{password}"]}}"#)
+}
+
+/// A share, with the end of its line.
+pub fn share_line(id: u64, job: &str, nonce: u64) -> String {
+    let params = format!(r#"["w","{job}","{nonce:016x}"]"#);
+    format!("{{\"id\":{id},\"method\":\"mining.submit\",\"params\":{params}}}\n")
+}
+
+/// Shares to be sent at once, with their nonces as ids.
+pub fn share_lines(job: &str, nonces: std::ops::Range<u64>) -> String {
+    nonces.map(|nonce| share_line(nonce, job, nonce)).collect()
+}
+
+/// The first work from this one's nonce on that meets (or misses) a difficulty, and its hash.
+pub fn solve(mut work: MinerWork, difficulty: u64, meets: bool) -> (MinerWork, [u8; 32]) {
+    let target = Difficulty::from_u64(difficulty).unwrap().target();
+    let mut hasher = Hasher::new();
+    loop {
+        let hash = hasher.hash(Algorithm::V3, &work.to_bytes()).unwrap();
+        if target.is_met_by(&hash) == meets {
+            return (work, hash);
+        }
+        work.nonce += 1;
+    }
+}
+
+/// All that comes until a stream is closed.
+pub async fn said(stream: &mut (impl AsyncRead + Unpin)) -> String {
+    let mut words = Vec::new();
+    let _ = in_time(stream.read_to_end(&mut words)).await;
+    String::from_utf8_lossy(&words).into_owned()
+}
+
+pub fn bytes32(value: &Value) -> [u8; 32] {
     hex::decode(value.as_str().unwrap())
         .unwrap()
         .try_into()
         .unwrap()
 }
 
-pub fn is_accepted(answer: &serde_json::Value) -> bool {
+pub fn is_accepted(answer: &Value) -> bool {
     answer["result"] == true && answer.get("error").is_none()
 }
 
+#[track_caller]
+pub fn assert_refused(answer: &Value, code: i64, words: &str) {
+    let (said_code, message) = refusal(answer);
+    assert!(said_code == code && message.contains(words), "{answer}");
+}
+
 /// Code and message of a refusal.
-pub fn refusal(answer: &serde_json::Value) -> (i64, String) {
+pub fn refusal(answer: &Value) -> (i64, String) {
     assert!(answer["result"].is_null(), "{answer}");
     let error = &answer["error"];
     assert!(error.as_object().unwrap().contains_key("data"), "{answer}");

@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use axum::Router;
 use futures_util::{SinkExt, StreamExt};
 use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use raftpool_pow::Algorithm;
 use raftpool_stratum::getwork_router;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::{self, Message};
 
-use super::{DEADLINE, Pool, Wire};
+use super::{DEADLINE, Pool, Wire, solve};
 
 /// A job as the official miner reads it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,17 +28,10 @@ impl GetworkJob {
     /// The first work from a nonce on that meets (or misses) a difficulty, in the thread's part
     /// of the extra nonce.
     pub fn solve(&self, thread: u16, difficulty: u64, meets: bool, from: u64) -> MinerWork {
-        let target = Difficulty::from_u64(difficulty).unwrap().target();
-        let mut hasher = Hasher::new();
         let mut work = self.work;
         work.extra_nonce[30..].copy_from_slice(&thread.to_be_bytes());
-        (from..)
-            .find_map(|nonce| {
-                work.nonce = nonce;
-                let hash = hasher.hash(self.algorithm, &work.to_bytes()).unwrap();
-                (target.is_met_by(&hash) == meets).then_some(work)
-            })
-            .unwrap()
+        work.nonce = from;
+        solve(work, difficulty, meets).0
     }
 }
 
@@ -183,6 +176,13 @@ impl GetworkClient {
             }
         }
     }
+}
+
+/// Whoever asks for this path gets no WebSocket, but this status and these words.
+pub async fn assert_turned_away(http: SocketAddr, path: &str, status: u16, words: &str) {
+    let (said, text) = GetworkClient::connect(http, path).await.err().unwrap();
+    assert_eq!(said, status, "{path}: {text}");
+    assert!(text.contains(words), "{path}: {text}");
 }
 
 /// Serves routes as the API does.

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use prometheus::proto::Metric;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
     MiningDaemon, Network, SubmitBlockAnswer, SyncStatus, Template,
@@ -22,9 +23,9 @@ use raftpool_ledger::cluster::{
 };
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Command, Scheme, Settings};
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::{LedgerView, Miner, Totals, Worker};
-use raftpool_ledger::{Clock, Cluster, compose};
+use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_pow::{Algorithm, Difficulty};
 use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
 use tokio::sync::watch;
@@ -37,6 +38,13 @@ pub const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvms
 /// Long enough for a loaded machine, short enough to fail a test.
 pub const DEADLINE: Duration = Duration::from_secs(20);
 
+/// What may befall a proposal that is then made again.
+pub const FAULTS: [Fault; 3] = [
+    Fault::NotAccepted,
+    Fault::UnknownApplied,
+    Fault::UnknownLost,
+];
+
 /// Waits for a condition.
 pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = tokio::time::Instant::now() + DEADLINE;
@@ -47,6 +55,17 @@ pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
         );
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
+}
+
+/// Waits for something that must not take for ever.
+pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
+    let waited = tokio::time::timeout(DEADLINE, future).await;
+    waited.expect("it ends in time")
+}
+
+/// The user name of one of `MINER`'s workers.
+pub fn worker(name: &str) -> String {
+    format!("{MINER}.{name}")
 }
 
 pub struct TestClock(AtomicU64);
@@ -108,18 +127,27 @@ impl GatedCluster {
             settings: Some(settings),
             reason: "test".into(),
         };
-        self.memory
-            .propose_now(compose("test", 1, Body::ChangeSettings(change)))
-            .unwrap();
+        self.command(1, Body::ChangeSettings(change));
+    }
+
+    /// An operator's command, which does not wait at the gate.
+    pub fn command(&self, now_ms: u64, body: Body) -> Outcome {
+        let committed = self.memory.propose_now(compose("operator", now_ms, body));
+        committed.unwrap().outcome
     }
 
     pub fn close(&self) {
         self.gate.send_replace(false);
     }
 
-    /// Proposals that came to the gate, whether they got through or not.
-    pub fn arrived(&self) -> u64 {
-        self.arrived.load(Ordering::Relaxed)
+    /// Closes the gate, sends a share, and waits until its proposal stands there.
+    pub async fn hold_up<T>(&self, send: impl Future<Output = T>) -> T {
+        self.close();
+        let arrived = || self.arrived.load(Ordering::Relaxed);
+        let before = arrived();
+        let sent = send.await;
+        until("the share is proposed", || arrived() > before).await;
+        sent
     }
 
     pub fn open(&self) {
@@ -278,6 +306,8 @@ pub struct Pool {
     pub templates: watch::Sender<Option<Arc<Template>>>,
     pub registry: prometheus::Registry,
     pub clock: Arc<TestClock>,
+    /// Its certificate, if it was started by `with_tls`.
+    files: Option<tls::Files>,
 }
 
 pub fn config() -> StratumConfig {
@@ -299,6 +329,13 @@ impl Pool {
 
     pub async fn with(config: StratumConfig) -> Self {
         Self::over(config, GatedCluster::new(), 1).await
+    }
+
+    /// A pool with a change to the usual configuration.
+    pub async fn configured(change: impl FnOnce(&mut StratumConfig)) -> Self {
+        let mut config = config();
+        change(&mut config);
+        Self::with(config).await
     }
 
     pub async fn over(config: StratumConfig, cluster: Arc<GatedCluster>, epoch: u64) -> Self {
@@ -335,6 +372,7 @@ impl Pool {
             templates,
             registry,
             clock,
+            files: None,
         }
     }
 
@@ -352,10 +390,7 @@ impl Pool {
 
     /// A miner that has its first job.
     pub async fn miner(&self, user: &str, password: &str) -> Client {
-        let mut client = self.connect().await;
-        client.login(user, password).await;
-        client.next_job().await;
-        client
+        self.connect().await.logged_in(user, password).await
     }
 
     pub fn read<T: Send>(
@@ -379,29 +414,44 @@ impl Pool {
 
     /// How often something was measured.
     pub fn histogram(&self, name: &str) -> u64 {
-        let families = self.registry.gather();
-        let name = format!("raftpool_stratum_{name}");
-        let family = families.iter().find(|family| family.name() == name);
-        let metrics = family.map(|family| family.get_metric()).unwrap_or_default();
-        let counts = metrics
-            .iter()
-            .map(|one| one.get_histogram().get_sample_count());
-        counts.sum()
+        let count = |one: &Metric| one.get_histogram().get_sample_count();
+        metrics(&self.registry, name).iter().map(count).sum()
     }
 
-    /// Value of a metric, summed over its labels.
+    /// Value of a metric with a label, or summed over its labels.
     pub fn metric(&self, name: &str, label: Option<&str>) -> f64 {
-        let families = self.registry.gather();
-        let family = families
-            .iter()
-            .find(|family| family.name() == format!("raftpool_stratum_{name}"));
-        let metrics = family.map(|family| family.get_metric()).unwrap_or_default();
-        metrics
-            .iter()
-            .filter(|metric| {
-                label.is_none_or(|l| metric.get_label().iter().any(|p| p.value() == l))
-            })
-            .map(|metric| metric.get_counter().get_value() + metric.get_gauge().get_value())
-            .sum()
+        let mut metrics = metrics(&self.registry, name);
+        if let Some(label) = label {
+            metrics.retain(|one| one.get_label().iter().any(|pair| pair.value() == label));
+        }
+        let value = |one: &Metric| one.get_counter().get_value() + one.get_gauge().get_value();
+        metrics.iter().map(value).sum()
     }
+
+    /// Connections that have ended for a reason.
+    pub fn disconnects(&self, reason: &str) -> f64 {
+        self.metric("disconnects_total", Some(reason))
+    }
+
+    pub async fn until_disconnects(&self, reason: &str, count: f64) {
+        let what = format!("{count} connections have ended as {reason}");
+        until(&what, || self.disconnects(reason) == count).await;
+    }
+
+    /// Connections that were not taken for a reason.
+    pub fn not_taken(&self, reason: &str) -> f64 {
+        self.metric("connections_refused_total", Some(reason))
+    }
+
+    /// Bans of a kind that this node has made.
+    pub fn bans(&self, kind: &str) -> f64 {
+        self.metric("bans_total", Some(kind))
+    }
+}
+
+/// A metric for each of its labels.
+pub fn metrics(registry: &prometheus::Registry, name: &str) -> Vec<Metric> {
+    let (families, name) = (registry.gather(), format!("raftpool_stratum_{name}"));
+    let family = families.iter().find(|family| family.name() == name);
+    family.map_or_else(Vec::new, |family| family.get_metric().to_vec())
 }

@@ -3,17 +3,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use raftpool_chain::Template;
-use raftpool_pow::Algorithm;
-use raftpool_stratum::{Encryption, Listener, ServerCertificate, StratumConfig};
-use rcgen::{CertificateParams, KeyPair};
+use raftpool_stratum::{Encryption, Listener, ServerCertificate, Speaks, StratumConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use super::{GatedCluster, Pool, Wire, config, template};
+use super::{Pool, Wire, config};
 
 pub const NAME: &str = "pool.example";
 
@@ -49,19 +46,16 @@ fn paths(directory: &tempfile::TempDir) -> [PathBuf; 2] {
 }
 
 fn write_certificate(directory: &tempfile::TempDir) -> CertificateDer<'static> {
-    let key = KeyPair::generate().unwrap();
-    let certificate = CertificateParams::new(vec![NAME.to_owned()])
-        .unwrap()
-        .self_signed(&key)
-        .unwrap();
+    let made = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
     let [certificate_path, key_path] = paths(directory);
-    std::fs::write(certificate_path, certificate.pem()).unwrap();
-    std::fs::write(key_path, key.serialize_pem()).unwrap();
-    certificate.der().clone()
+    std::fs::write(certificate_path, made.cert.pem()).unwrap();
+    std::fs::write(key_path, made.signing_key.serialize_pem()).unwrap();
+    made.cert.der().clone()
 }
 
-pub fn listener(encryption: Encryption) -> Listener {
+pub fn listener(speaks: Speaks, encryption: Encryption) -> Listener {
     Listener {
+        speaks,
         encryption,
         ..Listener::plain(([127, 0, 0, 1], 0).into())
     }
@@ -69,7 +63,7 @@ pub fn listener(encryption: Encryption) -> Listener {
 
 pub fn over_tls(encryption: Encryption, files: &Files) -> StratumConfig {
     StratumConfig {
-        listeners: vec![listener(encryption)],
+        listeners: vec![listener(Speaks::Stratum, encryption)],
         certificate: Some(files.open()),
         ..config()
     }
@@ -93,42 +87,40 @@ pub async fn handshake(
         .await
 }
 
-/// A pool with one port for plain text and TLS.
-pub struct OnePort {
-    pub pool: Pool,
-    files: Files,
-}
-
-/// How a miner reaches it.
+/// How a miner reaches a pool.
 #[derive(Debug, Clone, Copy)]
 pub enum Protection {
     Plain,
     Tls,
 }
 
-impl OnePort {
-    pub async fn start() -> Self {
-        Self::hashing(Algorithm::V3).await
+impl Pool {
+    /// A pool with one port for plain text and TLS.
+    pub async fn one_port() -> Self {
+        Self::with_tls(Encryption::Both, |_| {}).await
     }
 
-    /// One that mines this version of the proof of work.
-    pub async fn hashing(algorithm: Algorithm) -> Self {
+    /// A pool with a certificate of its own.
+    pub async fn with_tls(encryption: Encryption, change: impl FnOnce(&mut StratumConfig)) -> Self {
         let files = Files::new();
-        let config = over_tls(Encryption::Both, &files);
-        let pool = Pool::without_template(config, GatedCluster::new(), 1).await;
-        pool.new_template(Template {
-            algorithm,
-            ..template(100)
-        });
-        Self { pool, files }
+        let mut config = over_tls(encryption, &files);
+        change(&mut config);
+        let mut pool = Self::with(config).await;
+        pool.files = Some(files);
+        pool
+    }
+
+    /// What its miners must trust.
+    pub fn trusted(&self) -> &CertificateDer<'static> {
+        &self.files.as_ref().unwrap().trusted
     }
 
     pub async fn wire(&self, protection: Protection) -> Box<dyn Wire> {
-        let stream = TcpStream::connect(self.pool.address()).await.unwrap();
+        let stream = TcpStream::connect(self.address()).await.unwrap();
         stream.set_nodelay(true).unwrap();
         match protection {
             Protection::Plain => Box::new(stream),
-            Protection::Tls => Box::new(handshake(stream, &self.files.trusted).await.unwrap()),
+            Protection::Tls => Box::new(handshake(stream, self.trusted()).await.unwrap()),
         }
     }
 }

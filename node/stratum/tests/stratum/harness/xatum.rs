@@ -3,13 +3,11 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use raftpool_pow::{Algorithm, Hasher};
 use serde_json::Value;
-use tokio::net::TcpStream;
 
-use super::tls::{Files, handshake, over_tls};
-use super::{Client, MINER, Pool, Wire};
-use raftpool_stratum::{Encryption, StratumConfig};
+use super::tls::Protection;
+use super::{Client, MINER, Pool, solve};
 
 /// A job as the reference miner reads it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,16 +19,8 @@ pub struct XatumJob {
 
 impl XatumJob {
     /// The first work from a nonce on that meets (or misses) a difficulty, and its hash.
-    pub fn solve(&self, difficulty: u64, meets: bool, from: u64) -> (MinerWork, [u8; 32]) {
-        let target = Difficulty::from_u64(difficulty).unwrap().target();
-        let mut work = self.work;
-        (from..)
-            .find_map(|nonce| {
-                work.nonce = nonce;
-                let hash = hash_of(&work);
-                (target.is_met_by(&hash) == meets).then_some((work, hash))
-            })
-            .unwrap()
+    pub fn solve(&self, difficulty: u64, meets: bool, nonce: u64) -> (MinerWork, [u8; 32]) {
+        solve(MinerWork { nonce, ..self.work }, difficulty, meets)
     }
 }
 
@@ -62,13 +52,6 @@ pub struct XatumClient {
 }
 
 impl XatumClient {
-    pub fn over(wire: impl Wire + 'static) -> Self {
-        Self {
-            client: Client::over(wire),
-            job: None,
-        }
-    }
-
     pub async fn send(&mut self, line: &str) {
         self.client.send(line).await;
     }
@@ -147,6 +130,12 @@ impl XatumClient {
         }
     }
 
+    /// Reads to the end, before which these words are printed as an error.
+    pub async fn assert_closed_with(&mut self, words: &str) {
+        let (text, level) = self.last_words().await.expect(words);
+        assert!(text.contains(words) && level == 3, "{words}: {text}");
+    }
+
     /// Reads to the end and returns what was printed last.
     pub async fn last_words(&mut self) -> Option<(String, u64)> {
         let mut last = None;
@@ -160,33 +149,15 @@ impl XatumClient {
     }
 }
 
-/// A pool with one port for all dialects of lines, plain and TLS.
-pub struct XatumPool {
-    pub pool: Pool,
-    pub files: Files,
-}
-
-impl XatumPool {
-    pub async fn start() -> Self {
-        Self::with(|_| {}).await
+impl Pool {
+    pub async fn xatum_client(&self, protection: Protection) -> XatumClient {
+        let client = Client::over(self.wire(protection).await);
+        XatumClient { client, job: None }
     }
 
-    pub async fn with(change: impl FnOnce(&mut StratumConfig)) -> Self {
-        let files = Files::new();
-        let mut config = over_tls(Encryption::Both, &files);
-        change(&mut config);
-        let pool = Pool::with(config).await;
-        Self { pool, files }
-    }
-
-    pub async fn connect(&self) -> XatumClient {
-        let stream = TcpStream::connect(self.pool.address()).await.unwrap();
-        XatumClient::over(handshake(stream, &self.files.trusted).await.unwrap())
-    }
-
-    /// A miner that has its first job.
-    pub async fn miner(&self, worker: &str) -> XatumClient {
-        let mut client = self.connect().await;
+    /// A Xatum miner over TLS that has its first job.
+    pub async fn xatum_miner(&self, worker: &str) -> XatumClient {
+        let mut client = self.xatum_client(Protection::Tls).await;
         client.shake(MINER, worker).await;
         client.next_job().await;
         client
