@@ -126,18 +126,13 @@ impl FromStr for PoolAddress {
             .ok()
             .filter(|port| is_number && *port > 0)
             .ok_or_else(invalid)?;
-        let host = match host
-            .strip_prefix('[')
-            .and_then(|host| host.strip_suffix(']'))
-        {
-            Some(inner) if inner.parse::<std::net::Ipv6Addr>().is_ok() => inner,
-            _ => host,
-        };
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
-        let is_address = host.parse::<std::net::Ipv6Addr>().is_ok() && rest.starts_with('[');
-        if host.is_empty() || !(is_address || host.chars().all(is_name)) {
-            return Err(invalid());
-        }
+        let in_brackets = || host.strip_prefix('[')?.strip_suffix(']');
+        let host = match in_brackets() {
+            Some(inner) if inner.parse::<std::net::Ipv6Addr>().is_ok() => inner,
+            None if !host.is_empty() && host.chars().all(is_name) => host,
+            _ => return Err(invalid()),
+        };
         Ok(Self {
             host: host.to_owned(),
             port,
@@ -248,25 +243,18 @@ mod tests {
             timing: Timing::default(),
         };
         assert!(good.validate().is_ok());
-        let no_pool = MinerConfig {
-            pools: Vec::new(),
-            ..good.clone()
+        let problem = |change: &dyn Fn(&mut MinerConfig)| {
+            let mut bad = good.clone();
+            change(&mut bad);
+            bad.validate().unwrap_err()
         };
-        assert!(matches!(no_pool.validate(), Err(MinerError::NoPool)));
-        let no_thread = MinerConfig {
-            threads: 0,
-            ..good.clone()
-        };
-        assert!(matches!(no_thread.validate(), Err(MinerError::NoThread)));
+        let no_pool = problem(&|bad| bad.pools.clear());
+        assert!(matches!(no_pool, MinerError::NoPool));
+        let no_thread = problem(&|bad| bad.threads = 0);
+        assert!(matches!(no_thread, MinerError::NoThread));
         for part in [0.0, -1.0, 1.01, f32::NAN] {
-            let throttled = MinerConfig {
-                throttle: Some(part),
-                ..good.clone()
-            };
-            assert!(
-                matches!(throttled.validate(), Err(MinerError::Throttle { .. })),
-                "{part}"
-            );
+            let throttled = problem(&|bad| bad.throttle = Some(part));
+            assert!(matches!(throttled, MinerError::Throttle { .. }), "{part}");
         }
     }
 }

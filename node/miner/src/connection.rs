@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use tokio_util::codec::FramedRead;
 
 use crate::config::{MinerConfig, PoolAddress};
+use crate::events::MinerEvent;
 use crate::job::Job;
 use crate::lines::{Line, LineCodec};
 use crate::protocol::{self, AUTHORIZE_ID, Identity, Message, Notification, SUBSCRIBE_ID};
@@ -67,15 +68,10 @@ pub(crate) enum Incoming {
         id: u64,
         result: Result<serde_json::Value, String>,
     },
-    /// The pool wants to know whether the miner lives; [`Connection::pong`] answers.
+    /// The pool wants to know whether the miner lives.
     Ping { id: serde_json::Value },
-    /// The pool speaks to people.
-    Print {
-        severity: crate::events::Severity,
-        text: String,
-    },
-    /// Something that was left aside, in one sentence.
-    Ignored(String),
+    /// Something for people alone.
+    Event(MinerEvent),
 }
 
 /// A connection that is subscribed and authorized, and has a job.
@@ -140,7 +136,7 @@ impl Connection {
         let mut has_job = false;
         while !(has_job && self.is_authorized) {
             match self.read().await? {
-                Some(Incoming::Ping { id }) => self.pong(&id).await?,
+                Some(Incoming::Ping { id }) => self.send(&protocol::pong(&id)).await?,
                 Some(_) if self.early.len() >= EARLY_MAX => {
                     return Err(ConnectionError::NotStratum);
                 }
@@ -171,30 +167,11 @@ impl Connection {
         }
     }
 
-    /// Answers a ping.
+    /// Writes whole lines.
     ///
     /// # Errors
     /// When the connection is at its end.
-    pub(crate) async fn pong(&mut self, id: &serde_json::Value) -> Result<(), ConnectionError> {
-        self.send(&protocol::pong(id)).await
-    }
-
-    /// Submits a share.
-    ///
-    /// # Errors
-    /// When the connection is at its end.
-    pub(crate) async fn submit(
-        &mut self,
-        id: u64,
-        worker: &str,
-        job_id: &str,
-        nonce: u64,
-    ) -> Result<(), ConnectionError> {
-        self.send(&protocol::submit(id, worker, job_id, nonce))
-            .await
-    }
-
-    async fn send(&mut self, lines: &str) -> Result<(), ConnectionError> {
+    pub(crate) async fn send(&mut self, lines: &str) -> Result<(), ConnectionError> {
         timeout(WRITE_TIMEOUT, self.writer.write_all(lines.as_bytes()))
             .await
             .map_err(|_| ConnectionError::WriteTimeout)?
@@ -217,7 +194,7 @@ impl Connection {
             Err(_) if self.senseless_in_a_row >= SENSELESS_MAX => Err(ConnectionError::NotStratum),
             Err(what) => {
                 self.senseless_in_a_row += 1;
-                Ok(Some(Incoming::Ignored(what)))
+                Ok(Some(Incoming::Event(MinerEvent::Ignored { what })))
             }
         }
     }
@@ -225,19 +202,13 @@ impl Connection {
     /// Takes note of a message; what the reader of the connection must know is returned.
     fn note(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
         Ok(match message {
-            Message::Answer {
-                id: SUBSCRIBE_ID,
-                result,
-            } => {
+            Message::Answer(SUBSCRIBE_ID, result) => {
                 let result = result.map_err(ConnectionError::SubscriptionRefused)?;
                 let identity = protocol::parse_subscription(&result);
                 self.identity = Some(identity.ok_or(ConnectionError::SubscriptionUnusable)?);
                 None
             }
-            Message::Answer {
-                id: AUTHORIZE_ID,
-                result,
-            } => {
+            Message::Answer(AUTHORIZE_ID, result) => {
                 let result = result.map_err(ConnectionError::NotAuthorized)?;
                 if result != serde_json::Value::Bool(true) {
                     return Err(ConnectionError::NotAuthorized(format!(
@@ -247,7 +218,7 @@ impl Connection {
                 self.is_authorized = true;
                 None
             }
-            Message::Answer { id, result } => Some(Incoming::Answer { id, result }),
+            Message::Answer(id, result) => Some(Incoming::Answer { id, result }),
             Message::SetDifficulty(difficulty) => {
                 let is_first = self.difficulty.replace(difficulty).is_none();
                 // A difficulty counts from the next job on, except that a job needs one.
@@ -265,11 +236,14 @@ impl Connection {
                 });
                 None
             }
-            Message::Ping { id } => Some(Incoming::Ping { id }),
-            Message::Print { severity, text } => Some(Incoming::Print { severity, text }),
+            Message::Ping(id) => Some(Incoming::Ping { id }),
+            Message::Print(severity, text) => {
+                Some(Incoming::Event(MinerEvent::PoolMessage { severity, text }))
+            }
             Message::Reconnect => return Err(ConnectionError::Reconnect),
-            Message::Unknown { method } => {
-                Some(Incoming::Ignored(format!("an unknown message, {method}")))
+            Message::UnknownMethod(method) => {
+                let what = format!("an unknown message, {method}");
+                Some(Incoming::Event(MinerEvent::Ignored { what }))
             }
         })
     }

@@ -122,7 +122,7 @@ impl Failover<'_> {
 
     /// No pause while there are pools left to try, then one that doubles with each round.
     fn pause(&self) -> Duration {
-        let timing = self.shared.timing();
+        let timing = &self.shared.config.timing;
         let rounds = self.failures / self.shared.config.pools.len() as u32;
         if rounds == 0 {
             return Duration::ZERO;
@@ -147,7 +147,7 @@ fn spread(pause: Duration, seed: u64, failures: u32) -> Duration {
 async fn reach_first_pool(shared: &Shared, connections: &mut u64) -> Box<Connection> {
     let pool = &shared.config.pools[0];
     loop {
-        sleep(shared.timing().return_interval).await;
+        sleep(shared.config.timing.return_interval).await;
         *connections += 1;
         match Connection::open(*connections, pool, &shared.config).await {
             Ok(connection) => return Box::new(connection),

@@ -1,9 +1,10 @@
 //! The current job, handed from the connection to the hashing threads.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex};
 use raftpool_pow::{Algorithm, Difficulty, Target, WORK_SIZE};
 
 /// What to hash until something newer comes.
@@ -41,7 +42,7 @@ pub(crate) struct JobBoard {
 impl JobBoard {
     /// Replaces the job; without one the threads pause.
     pub(crate) fn publish(&self, job: Option<Arc<Job>>) {
-        let mut current = self.lock();
+        let mut current = self.job.lock();
         *current = job;
         self.generation.fetch_add(1, Ordering::Release);
         self.changed.notify_all();
@@ -60,7 +61,7 @@ impl JobBoard {
 
     /// Waits for a job; nothing when the threads shall end.
     pub(crate) fn wait_for_job(&self) -> Option<(u64, Arc<Job>)> {
-        let mut current = self.lock();
+        let mut current = self.job.lock();
         loop {
             if self.is_stopped.load(Ordering::Acquire) {
                 return None;
@@ -68,24 +69,15 @@ impl JobBoard {
             if let Some(job) = &*current {
                 return Some((self.generation(), Arc::clone(job)));
             }
-            current = self
-                .changed
-                .wait(current)
-                .unwrap_or_else(PoisonError::into_inner);
+            self.changed.wait(&mut current);
         }
     }
 
     /// Rests for a while, or until something changes after that generation.
     pub(crate) fn rest(&self, generation: u64, duration: Duration) {
-        let current = self.lock();
+        let mut job = self.job.lock();
+        let is_same = |_: &mut _| self.generation() == generation;
         // The outcome does not matter: the caller looks at the generation anyway.
-        let _ = self.changed.wait_timeout_while(current, duration, |_| {
-            self.generation.load(Ordering::Acquire) == generation
-        });
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Arc<Job>>> {
-        // The job is replaced in one assignment, so a panic elsewhere leaves nothing half done.
-        self.job.lock().unwrap_or_else(PoisonError::into_inner)
+        self.changed.wait_while_for(&mut job, is_same, duration);
     }
 }

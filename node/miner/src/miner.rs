@@ -1,10 +1,10 @@
 //! The miner as its caller sees it.
 
-use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
+use parking_lot::Mutex;
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -23,6 +23,7 @@ const SHARES_WAITING_MAX: usize = 1024;
 const EVENTS_KEPT: usize = 1024;
 
 /// A running miner. Dropping it stops it as well, without waiting.
+#[derive(Debug)]
 pub struct Miner {
     shared: Arc<Shared>,
     connection: JoinHandle<()>,
@@ -70,13 +71,8 @@ impl Miner {
     /// What happens from now on. The first caller also gets what happened since the start. A
     /// reader that is 1024 events behind misses some.
     pub fn events(&self) -> broadcast::Receiver<MinerEvent> {
-        let mut first = self
-            .first_events
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        first
-            .take()
-            .unwrap_or_else(|| self.shared.events.subscribe())
+        let first = self.first_events.lock().take();
+        first.unwrap_or_else(|| self.shared.events.subscribe())
     }
 
     /// Stops hashing, waits briefly for the answers to the last shares, and returns the final
@@ -98,15 +94,6 @@ impl Drop for Miner {
         self.shared.cancel.cancel();
         self.shared.board.stop();
         self.connection.abort();
-    }
-}
-
-impl fmt::Debug for Miner {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter
-            .debug_struct("Miner")
-            .field("config", &self.shared.config)
-            .finish_non_exhaustive()
     }
 }
 

@@ -23,26 +23,17 @@ const JOB_ID_BYTES_MAX: usize = 256;
 /// One line of a pool.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Message {
-    /// The answer to a request of ours; the error is the pool's words.
-    Answer {
-        id: u64,
-        result: Result<Value, String>,
-    },
+    /// The answer to our request of this id; the error is the pool's words.
+    Answer(u64, Result<Value, String>),
     SetDifficulty(Difficulty),
     Notify(Notification),
     SetExtraNonce(Identity),
-    Ping {
-        id: Value,
-    },
-    Print {
-        severity: Severity,
-        text: String,
-    },
+    /// With its id.
+    Ping(Value),
+    Print(Severity, String),
     /// The pool asks to go away.
     Reconnect,
-    Unknown {
-        method: String,
-    },
+    UnknownMethod(String),
 }
 
 /// A job as it is announced.
@@ -106,14 +97,10 @@ pub(crate) fn parse(line: &str) -> Result<Message, String> {
         "mining.set_extranonce" => parse_identity(&params[0], &params[2])
             .map(Message::SetExtraNonce)
             .ok_or_else(|| "an extra nonce that is not 64 hexadecimal digits".to_owned()),
-        "mining.ping" => Ok(Message::Ping {
-            id: message.get("id").cloned().unwrap_or_default(),
-        }),
+        "mining.ping" => Ok(Message::Ping(message["id"].clone())),
         "mining.print" | "client.show_message" => Ok(parse_print(params)),
         "mining.reconnect" | "client.reconnect" => Ok(Message::Reconnect),
-        _ => Ok(Message::Unknown {
-            method: clean(method),
-        }),
+        _ => Ok(Message::UnknownMethod(clean(method))),
     }
 }
 
@@ -138,26 +125,12 @@ fn parse_answer(message: &Value) -> Result<Message, String> {
         Some(Value::String(id)) => id.parse().ok(),
         _ => None,
     };
-    let error = message
-        .get("error")
-        .filter(|error| !error.is_null())
-        .map(error_text);
+    let error = &message["error"];
+    let error = (!error.is_null()).then(|| error_text(error));
     match (id, error) {
-        (Some(id), Some(error)) => Ok(Message::Answer {
-            id,
-            result: Err(error),
-        }),
-        (Some(id), None) => {
-            let result = message.get("result").cloned().unwrap_or_default();
-            Ok(Message::Answer {
-                id,
-                result: Ok(result),
-            })
-        }
-        (None, Some(error)) => Ok(Message::Print {
-            severity: Severity::Error,
-            text: error,
-        }),
+        (Some(id), Some(error)) => Ok(Message::Answer(id, Err(error))),
+        (Some(id), None) => Ok(Message::Answer(id, Ok(message["result"].clone()))),
+        (None, Some(error)) => Ok(Message::Print(Severity::Error, error)),
         (None, None) => Err(format!(
             "neither a request nor an answer: {}",
             clean(&message.to_string())
@@ -231,10 +204,7 @@ fn parse_print(params: &Value) -> Message {
         3 => Severity::Debug,
         _ => Severity::Info,
     };
-    Message::Print {
-        severity,
-        text: clean(text),
-    }
+    Message::Print(severity, clean(text))
 }
 
 fn hex_array(value: &Value) -> Option<[u8; 32]> {
@@ -244,7 +214,7 @@ fn hex_array(value: &Value) -> Option<[u8; 32]> {
 }
 
 /// The beginning of a pool's text without anything that could drive a terminal.
-fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     text.chars()
         .filter(|c| !c.is_control())
         .take(TEXT_MAX_CHARS)

@@ -11,11 +11,11 @@ use tokio::sync::{broadcast, mpsc};
 use tokio::time::{Instant as TimerInstant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::{MinerConfig, Timing};
+use crate::config::MinerConfig;
 use crate::connection::{Connection, ConnectionError, Incoming};
 use crate::events::MinerEvent;
 use crate::job::{FoundShare, JobBoard};
-use crate::protocol::FIRST_SUBMIT_ID;
+use crate::protocol::{self, FIRST_SUBMIT_ID};
 use crate::stats::{Counters, SAMPLE_INTERVAL};
 
 /// Shares without an answer at one time; a pool that answers none gets no more.
@@ -36,10 +36,6 @@ impl Shared {
         tracing::debug!(%event, "miner");
         // Nobody has to listen.
         let _ = self.events.send(event);
-    }
-
-    pub(crate) fn timing(&self) -> &Timing {
-        &self.config.timing
     }
 }
 
@@ -82,10 +78,7 @@ impl<'a> Session<'a> {
         shares: &mut mpsc::Receiver<FoundShare>,
         better: Return<'_>,
     ) -> (End, bool) {
-        let end = match self.mine(shares, better).await {
-            Ok(end) => end,
-            Err(error) => End::Lost(error),
-        };
+        let end = self.mine(shares, better).await.unwrap_or_else(End::Lost);
         self.shared.board.publish(None);
         self.shared
             .counters
@@ -99,7 +92,7 @@ impl<'a> Session<'a> {
         mut better: Return<'_>,
     ) -> Result<End, ConnectionError> {
         let shared = self.shared;
-        let idle_timeout = shared.timing().idle_timeout;
+        let idle_timeout = shared.config.timing.idle_timeout;
         let mut idle_deadline = TimerInstant::now() + idle_timeout;
         let mut sampler = tokio::time::interval(SAMPLE_INTERVAL);
         loop {
@@ -135,7 +128,7 @@ impl<'a> Session<'a> {
         while let Ok(share) = shares.try_recv() {
             self.submit(share).await?;
         }
-        let deadline = TimerInstant::now() + self.shared.timing().drain_timeout;
+        let deadline = TimerInstant::now() + self.shared.config.timing.drain_timeout;
         while !self.unanswered.is_empty() {
             tokio::select! {
                 incoming = self.connection.next() => self.handle(incoming?).await?,
@@ -155,9 +148,8 @@ impl<'a> Session<'a> {
         // Noted first: if sending fails the share counts as lost.
         self.unanswered.insert(id, Instant::now());
         let worker = &self.shared.config.worker;
-        self.connection
-            .submit(id, worker, &share.job.job_id, share.nonce)
-            .await
+        let line = protocol::submit(id, worker, &share.job.job_id, share.nonce);
+        self.connection.send(&line).await
     }
 
     async fn handle(&mut self, incoming: Incoming) -> Result<(), ConnectionError> {
@@ -173,11 +165,8 @@ impl<'a> Session<'a> {
                 shared.board.publish(Some(job));
             }
             Incoming::Answer { id, result } => self.handle_answer(id, result),
-            Incoming::Ping { id } => self.connection.pong(&id).await?,
-            Incoming::Print { severity, text } => {
-                shared.tell(MinerEvent::PoolMessage { severity, text });
-            }
-            Incoming::Ignored(what) => shared.tell(MinerEvent::Ignored { what }),
+            Incoming::Ping { id } => self.connection.send(&protocol::pong(&id)).await?,
+            Incoming::Event(event) => shared.tell(event),
         }
         Ok(())
     }

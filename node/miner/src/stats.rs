@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use raftpool_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
@@ -18,7 +18,7 @@ const REASONS_MAX: usize = 32;
 const OTHER_REASONS: &str = "other reasons";
 
 /// What a miner did since its start. Reconnecting resets nothing.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct MinerStats {
     /// Hashes computed.
     pub hashes: u64,
@@ -89,20 +89,10 @@ fn rate_text(hashes_per_second: f64) -> String {
 pub(crate) struct Counters {
     hashes: AtomicU64,
     lost: AtomicU64,
-    book: Mutex<Book>,
-}
-
-#[derive(Debug)]
-struct Book {
-    accepted: u64,
-    rejected: BTreeMap<String, u64>,
-    difficulty: Option<Difficulty>,
-    algorithm: Option<Algorithm>,
-    pool: Option<PoolAddress>,
-    connected: bool,
-    last_error: Option<String>,
+    /// All but what the threads count.
+    book: Mutex<MinerStats>,
     /// Hash counts of the recent past, oldest first.
-    samples: VecDeque<(Instant, u64)>,
+    samples: Mutex<VecDeque<(Instant, u64)>>,
 }
 
 impl Counters {
@@ -110,16 +100,8 @@ impl Counters {
         Self {
             hashes: AtomicU64::new(0),
             lost: AtomicU64::new(0),
-            book: Mutex::new(Book {
-                accepted: 0,
-                rejected: BTreeMap::new(),
-                difficulty: None,
-                algorithm: None,
-                pool: None,
-                connected: false,
-                last_error: None,
-                samples: VecDeque::from([(Instant::now(), 0)]),
-            }),
+            book: Mutex::default(),
+            samples: Mutex::new(VecDeque::from([(Instant::now(), 0)])),
         }
     }
 
@@ -132,11 +114,11 @@ impl Counters {
     }
 
     pub(crate) fn count_accepted(&self) {
-        self.book().accepted += 1;
+        self.book.lock().accepted += 1;
     }
 
     pub(crate) fn count_rejected(&self, reason: &str) {
-        let rejected = &mut self.book().rejected;
+        let rejected = &mut self.book.lock().rejected;
         let is_new = !rejected.contains_key(reason);
         let reason = if is_new && rejected.len() >= REASONS_MAX {
             OTHER_REASONS
@@ -147,23 +129,23 @@ impl Counters {
     }
 
     pub(crate) fn note_job(&self, algorithm: Algorithm, difficulty: Difficulty) {
-        let mut book = self.book();
+        let mut book = self.book.lock();
         book.algorithm = Some(algorithm);
         book.difficulty = Some(difficulty);
     }
 
     pub(crate) fn note_connecting(&self, pool: &PoolAddress) {
-        self.book().pool = Some(pool.clone());
+        self.book.lock().pool = Some(pool.clone());
     }
 
     pub(crate) fn note_connected(&self, pool: &PoolAddress) {
-        let mut book = self.book();
+        let mut book = self.book.lock();
         book.pool = Some(pool.clone());
         book.connected = true;
     }
 
     pub(crate) fn note_disconnected(&self, reason: Option<&str>) {
-        let mut book = self.book();
+        let mut book = self.book.lock();
         book.connected = false;
         if let Some(reason) = reason {
             book.last_error = Some(reason.to_owned());
@@ -173,7 +155,7 @@ impl Counters {
     /// Notes the hash count for the rate; to be called every [`SAMPLE_INTERVAL`].
     pub(crate) fn sample(&self, now: Instant) {
         let hashes = self.hashes.load(Ordering::Relaxed);
-        let samples = &mut self.book().samples;
+        let mut samples = self.samples.lock();
         samples.push_back((now, hashes));
         // One sample at or beyond the window stays, to measure from.
         while samples
@@ -186,8 +168,7 @@ impl Counters {
 
     pub(crate) fn stats(&self, now: Instant) -> MinerStats {
         let hashes = self.hashes.load(Ordering::Relaxed);
-        let book = self.book();
-        let hashrate = book.samples.front().map_or(0.0, |(since, before)| {
+        let hashrate = self.samples.lock().front().map_or(0.0, |(since, before)| {
             let seconds = now.saturating_duration_since(*since).as_secs_f64();
             if seconds > 0.0 {
                 hashes.saturating_sub(*before) as f64 / seconds
@@ -198,20 +179,9 @@ impl Counters {
         MinerStats {
             hashes,
             hashrate,
-            accepted: book.accepted,
-            rejected: book.rejected.clone(),
             lost: self.lost.load(Ordering::Relaxed),
-            difficulty: book.difficulty,
-            algorithm: book.algorithm,
-            pool: book.pool.clone(),
-            connected: book.connected,
-            last_error: book.last_error.clone(),
+            ..self.book.lock().clone()
         }
-    }
-
-    fn book(&self) -> MutexGuard<'_, Book> {
-        // Each change is one assignment, so a panic elsewhere leaves nothing half done.
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -7,19 +7,15 @@ mod pool;
 use std::collections::HashSet;
 use std::time::Duration;
 
-use pool::{Peer, Pool, config, wait_for};
-use raftpool_miner::{Miner, MinerEvent, MinerStats};
+use pool::{Peer, Pool, config, in_time, wait_for};
+use raftpool_miner::{Miner, MinerEvent};
 use serde_json::json;
-
-/// Longest time anything may take.
-const DEADLINE: Duration = Duration::from_secs(30);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn shares_meet_the_target_and_come_once() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.accept().await;
-    peer.welcome(4).await;
+    let mut peer = pool.welcome(4).await;
     let mut nonces = HashSet::new();
     for _ in 0..20 {
         let share = peer.read_share().await;
@@ -43,8 +39,7 @@ async fn shares_meet_the_target_and_come_once() {
 async fn refused_shares_are_counted_by_the_pools_words() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.accept().await;
-    peer.welcome(1).await;
+    let mut peer = pool.welcome(1).await;
     for answer in [
         json!({"code": 23, "message": "Low difficulty share", "data": null}),
         json!([21, "Stale", null]),
@@ -55,20 +50,17 @@ async fn refused_shares_are_counted_by_the_pools_words() {
             .await;
     }
     wait_for("the answers", || miner.stats().rejected_total() == 3).await;
-    let MinerStats {
-        rejected, accepted, ..
-    } = miner.stats();
-    assert_eq!(rejected["Low difficulty share"], 2);
-    assert_eq!(rejected["Stale"], 1);
-    assert_eq!(accepted, 0);
+    let stats = miner.stats();
+    assert_eq!(stats.rejected["Low difficulty share"], 2);
+    assert_eq!(stats.rejected["Stale"], 1);
+    assert_eq!(stats.accepted, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_job_replaces_the_old_one() {
     let pool = Pool::bind().await;
     let _miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.accept().await;
-    peer.welcome(1).await;
+    let mut peer = pool.welcome(1).await;
     peer.read_share().await;
     peer.set_difficulty(2).await;
     peer.notify("second").await;
@@ -101,8 +93,7 @@ async fn a_new_job_replaces_the_old_one() {
 async fn pings_are_answered() {
     let pool = Pool::bind().await;
     let _miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.accept().await;
-    peer.welcome(1_000_000).await;
+    let mut peer = pool.welcome(1_000_000).await;
     for id in [json!(1), json!("seven")] {
         peer.send(json!({"id": id, "method": "mining.ping"})).await;
         assert_eq!(
@@ -117,8 +108,7 @@ async fn nonsense_does_not_stop_mining() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
     let mut events = miner.events();
-    let mut peer = pool.accept().await;
-    peer.welcome(8).await;
+    let mut peer = pool.welcome(8).await;
     peer.read_share().await;
     peer.send_bytes(b"\xff\xfe\x00\x01\n\n\r\n{\"id\":\n[]\nping~{}\n")
         .await;
@@ -163,23 +153,20 @@ async fn the_next_pool_takes_over_and_the_first_gets_the_miner_back() {
     let first_address = first.address();
     let miner = Miner::start(config(&[&first, &second])).unwrap();
 
-    let mut peer = first.accept().await;
-    peer.welcome(1).await;
+    let mut peer = first.welcome(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
     wait_for("a credited share", || miner.stats().accepted >= 1).await;
     drop((peer, first));
 
-    let mut peer = second.accept().await;
-    peer.welcome(1).await;
+    let mut peer = second.welcome(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
     wait_for("a share at the second pool", || miner.stats().accepted >= 2).await;
     assert_eq!(miner.stats().pool, Some(second.address()));
 
     let first = Pool::bind_to(&first_address).await;
-    let mut returned = first.accept().await;
-    returned.welcome(1).await;
+    let mut returned = first.welcome(1).await;
     let share = returned.read_share().await;
     returned.accept_share(&share).await;
     wait_for("a share at the first pool", || {
@@ -201,8 +188,7 @@ async fn a_pool_that_refuses_the_miner_is_left() {
     let error = json!({"code": 24, "message": "unknown address"});
     peer.send(json!({"id": 2, "result": null, "error": error}))
         .await;
-    let mut peer = second.accept().await;
-    peer.welcome(1).await;
+    let mut peer = second.welcome(1).await;
     peer.read_share().await;
     let stats = miner.stats();
     assert_eq!(
@@ -220,8 +206,7 @@ async fn a_silent_pool_is_left() {
     config.timing.handshake_timeout = Duration::from_millis(50);
     let miner = Miner::start(config).unwrap();
     let _silent = first.accept().await;
-    let mut peer = second.accept().await;
-    peer.welcome(1).await;
+    let mut peer = second.welcome(1).await;
     peer.read_share().await;
     assert_eq!(
         miner.stats().last_error.as_deref(),
@@ -233,16 +218,12 @@ async fn a_silent_pool_is_left() {
 async fn shutting_down_waits_for_the_last_answers() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.accept().await;
-    peer.welcome(1).await;
+    let mut peer = pool.welcome(1).await;
     let share = peer.read_share().await;
     let shutdown = tokio::spawn(miner.shutdown());
     peer.accept_share(&share).await;
     answer_until_the_end(&mut peer).await;
-    let stats = tokio::time::timeout(DEADLINE, shutdown)
-        .await
-        .unwrap()
-        .unwrap();
+    let stats = in_time(shutdown).await.unwrap();
     assert!(stats.accepted >= 1 && !stats.connected, "{stats:?}");
     assert_eq!(stats.lost, 0, "every share that was sent has its answer");
 }
@@ -261,9 +242,7 @@ async fn shutting_down_without_a_pool_is_quick() {
     drop(pool);
     let miner = Miner::start(config).unwrap();
     wait_for("a failure", || miner.stats().last_error.is_some()).await;
-    let stats = tokio::time::timeout(DEADLINE, miner.shutdown())
-        .await
-        .unwrap();
+    let stats = in_time(miner.shutdown()).await;
     assert_eq!(stats.hashes, 0);
     assert!(!stats.connected);
 }

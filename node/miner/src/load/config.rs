@@ -192,9 +192,8 @@ impl LoadConfig {
         {
             return Err(LoadError::NotLoopback(*away));
         }
-        let unreachable = |pool: &&SocketAddr| !pool.ip().is_loopback() || pool.is_ipv6();
         if self.source_addresses > 0
-            && let Some(pool) = self.pools.iter().find(unreachable)
+            && let Some(pool) = self.pools.iter().find(|pool| !takes_sources(pool))
         {
             return Err(LoadError::SourceAddresses(*pool));
         }
@@ -202,63 +201,27 @@ impl LoadConfig {
     }
 
     fn check_numbers(&self) -> Result<(), LoadError> {
-        let rate = match self.rate {
-            Rate::PerSecond(rate) => rate,
-            Rate::Idle | Rate::Saturate => 1.0,
+        let count = |what, count: usize, minimum: usize, maximum: usize| {
+            within(what, count as f64, minimum as f64, maximum as f64)
         };
-        for (what, value, minimum, maximum) in [
-            (
-                "connections",
-                self.connections as f64,
-                1.0,
-                CONNECTIONS_MAX as f64,
-            ),
-            (
-                "connects per second",
-                self.connects_per_second.unwrap_or(1.0),
-                0.001,
-                1e6,
-            ),
-            (
-                "connections made at a time",
-                self.connecting_max as f64,
-                1.0,
-                1e5,
-            ),
-            ("shares per second", rate, 0.001, 1e6),
-            ("shares in flight", self.in_flight_max as f64, 1.0, 1_024.0),
-            ("workers", self.workers as f64, 1.0, 1e6),
-            ("age of stale jobs", self.stale_age_jobs as f64, 1.0, 200.0),
-            (
-                "source addresses",
-                self.source_addresses as f64,
-                0.0,
-                SOURCE_ADDRESSES_MAX as f64,
-            ),
-            ("percent of stale shares", self.mix.stale, 0.0, 100.0),
-            (
-                "percent of duplicate shares",
-                self.mix.duplicate,
-                0.0,
-                100.0,
-            ),
-            ("percent of low shares", self.mix.low, 0.0, 100.0),
-            (
-                "percent of malformed shares",
-                self.mix.malformed,
-                0.0,
-                100.0,
-            ),
-        ] {
-            // Written so that what is no number fails too.
-            if !(minimum..=maximum).contains(&value) {
-                return Err(LoadError::OutOfBounds {
-                    what,
-                    minimum,
-                    maximum,
-                });
-            }
+        let percent = |what, percent| within(what, percent, 0.0, 100.0);
+        count("connections", self.connections, 1, CONNECTIONS_MAX)?;
+        if let Some(rate) = self.connects_per_second {
+            within("connects per second", rate, 0.001, 1e6)?;
         }
+        let (connecting, sources) = (self.connecting_max, self.source_addresses);
+        count("connections made at a time", connecting, 1, 100_000)?;
+        if let Rate::PerSecond(rate) = self.rate {
+            within("shares per second", rate, 0.001, 1e6)?;
+        }
+        count("shares in flight", self.in_flight_max, 1, 1_024)?;
+        count("workers", self.workers, 1, 1_000_000)?;
+        within("age of stale jobs", self.stale_age_jobs as f64, 1.0, 200.0)?;
+        count("source addresses", sources, 0, SOURCE_ADDRESSES_MAX)?;
+        percent("percent of stale shares", self.mix.stale)?;
+        percent("percent of duplicate shares", self.mix.duplicate)?;
+        percent("percent of low shares", self.mix.low)?;
+        percent("percent of malformed shares", self.mix.malformed)?;
         match self.mix.sum() {
             sum if sum > 100.0 => Err(LoadError::Mix(sum)),
             _ => Ok(()),
@@ -273,10 +236,7 @@ impl LoadConfig {
 
     /// How many source addresses are used; 0 leaves it to the system.
     pub(super) fn sources(&self) -> usize {
-        let can_choose = self
-            .pools
-            .iter()
-            .all(|pool| pool.ip().is_loopback() && pool.is_ipv4());
+        let can_choose = self.pools.iter().all(takes_sources);
         match self.source_addresses {
             0 if can_choose && self.connections > CONNECTIONS_PER_SOURCE => {
                 self.connections.div_ceil(CONNECTIONS_PER_SOURCE)
@@ -284,6 +244,23 @@ impl LoadConfig {
             given => given,
         }
     }
+}
+
+/// Whether source addresses 127.x.y.1 reach a pool.
+fn takes_sources(pool: &SocketAddr) -> bool {
+    pool.ip().is_loopback() && pool.is_ipv4()
+}
+
+fn within(what: &'static str, value: f64, minimum: f64, maximum: f64) -> Result<(), LoadError> {
+    // Written so that what is no number fails too.
+    if (minimum..=maximum).contains(&value) {
+        return Ok(());
+    }
+    Err(LoadError::OutOfBounds {
+        what,
+        minimum,
+        maximum,
+    })
 }
 
 #[cfg(test)]

@@ -6,12 +6,11 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use hdrhistogram::Histogram;
 use parking_lot::{Mutex, RwLock};
 use tokio::time::Instant;
 
 use super::report::{JobReport, Quantiles};
-use super::tally::{new_histogram, record};
+use super::tally::Times;
 
 /// Jobs kept; older ones are forgotten, also by the report.
 const KNOWN_MAX: usize = 256;
@@ -28,16 +27,14 @@ pub(super) struct Job {
     pub(super) name: Box<str>,
     first_at: Instant,
     /// Time from the first miner's to each other's that had a job before.
-    arrivals: Mutex<Histogram<u64>>,
+    arrivals: Mutex<Times>,
 }
 
 impl Job {
     /// Notes that a miner that had an older job got this one.
     pub(super) fn arrived(&self, at: Instant) {
-        record(
-            &mut self.arrivals.lock(),
-            at.saturating_duration_since(self.first_at),
-        );
+        let delay = at.saturating_duration_since(self.first_at);
+        self.arrivals.lock().record(delay);
     }
 }
 
@@ -67,7 +64,7 @@ impl Jobs {
             seen: seen.into(),
             name,
             first_at: at,
-            arrivals: Mutex::new(new_histogram()),
+            arrivals: Mutex::default(),
         });
         if known.len() >= KNOWN_MAX {
             known.pop_front();
@@ -80,12 +77,12 @@ impl Jobs {
     pub(super) fn reports(&self, pool: &str) -> Vec<JobReport> {
         let known = self.0.read().clone();
         let report = |job: &Arc<Job>| {
-            let arrivals = job.arrivals.lock();
-            (!arrivals.is_empty()).then(|| JobReport {
+            let delay = Quantiles::of(&job.arrivals.lock());
+            (delay.count > 0).then(|| JobReport {
                 pool: pool.to_owned(),
                 number: job.number,
-                miners: arrivals.len(),
-                delay: Quantiles::of(&arrivals),
+                miners: delay.count,
+                delay,
             })
         };
         known.iter().filter_map(report).collect()

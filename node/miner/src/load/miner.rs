@@ -14,7 +14,7 @@ use super::mining::Mining;
 use super::run::Shared;
 use super::session::Session;
 use super::stratum::Stratum;
-use super::tally::{count, record};
+use super::tally::count;
 use super::wire::{self, Lost, source_address};
 
 /// Mean pause before a miner whose connection failed tries the next node; miners do not hurry.
@@ -82,7 +82,7 @@ impl Emulated {
             let lost = match connected {
                 None => return,
                 Some(Err(reason)) => {
-                    count(&mut self.tally().connect_failures, &reason);
+                    count(&mut shared.tally(self.number).connect_failures, &reason);
                     true
                 }
                 Some(Ok((mut link, mut session))) => {
@@ -93,7 +93,8 @@ impl Emulated {
                         End::Stopped => return,
                         End::Due => false,
                         End::Lost(lost) => {
-                            count(&mut self.tally().disconnects, &session.reason(lost));
+                            let reason = session.reason(lost);
+                            count(&mut shared.tally(self.number).disconnects, &reason);
                             true
                         }
                     }
@@ -110,10 +111,6 @@ impl Emulated {
         }
     }
 
-    fn tally(&self) -> parking_lot::MutexGuard<'_, super::tally::Tally> {
-        self.shared.tallies[self.number % self.shared.tallies.len()].lock()
-    }
-
     /// A connection with a first job, or why there is none.
     async fn connect(&mut self) -> Result<(Link, Session), String> {
         let shared = self.shared.clone();
@@ -124,14 +121,10 @@ impl Emulated {
         let opened = opening.unwrap_or_else(|_| Err(Lost::because("no first job in time")));
         let link = opened.map_err(|lost| session.reason(lost))?;
         let took = turn.due.elapsed();
-        let was_connected = std::mem::replace(&mut self.was_connected, true);
-        let mut tally = self.tally();
-        let times = match was_connected {
-            true => &mut tally.reconnects,
-            false => &mut tally.connects,
-        };
-        record(times, took);
-        drop(tally);
+        match std::mem::replace(&mut self.was_connected, true) {
+            true => shared.tally(self.number).reconnects.record(took),
+            false => shared.tally(self.number).connects.record(took),
+        }
         Ok((link, session))
     }
 
@@ -211,7 +204,7 @@ impl Emulated {
             tokio::select! {
                 biased;
                 () = &mut stopped, if !matches!(leaving, Some((_, End::Stopped))) => {
-                    self.tally().overdue += mining.overdue(&mut self.chance);
+                    shared.tally(self.number).overdue += mining.overdue(&mut self.chance);
                     leaving = Some((shared.drain_until(), End::Stopped));
                 }
                 () = &mut begun, if !mining.has_begun() => mining.begin(&mut self.chance),

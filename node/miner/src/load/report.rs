@@ -5,13 +5,12 @@ mod text;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::config::{LoadConfig, Rate};
 use super::cost::Cost;
 use super::share::{Kind, Verdict};
-use super::tally::Tally;
+use super::tally::{Tally, Times};
 
 /// Part of its cores beyond which the load may have been what was slow.
 const BUSY_CORES: f64 = 0.85;
@@ -41,8 +40,7 @@ pub struct Quantiles {
 }
 
 impl Quantiles {
-    /// Of times in microseconds.
-    pub(super) fn of(histogram: &Histogram<u64>) -> Self {
+    pub(super) fn of(Times(histogram): &Times) -> Self {
         let at = |quantile| histogram.value_at_quantile(quantile) as f64 / 1_000.0;
         Self {
             count: histogram.len(),

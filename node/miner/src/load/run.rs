@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -33,7 +33,7 @@ pub(super) struct Shared {
     pub(super) pace: Pace,
     /// By pool.
     pub(super) jobs: Vec<Arc<Jobs>>,
-    pub(super) tallies: Vec<Mutex<Tally>>,
+    tallies: Vec<Mutex<Tally>>,
     /// From now on shares are sent.
     pub(super) begin: CancellationToken,
     /// From now on nothing is sent.
@@ -44,6 +44,11 @@ pub(super) struct Shared {
 }
 
 impl Shared {
+    /// Where the miner of this number counts.
+    pub(super) fn tally(&self, number: usize) -> MutexGuard<'_, Tally> {
+        self.tallies[number % TALLIES].lock()
+    }
+
     /// Notes that one more miner has tried to connect for the first time.
     pub(super) fn has_tried(&self) {
         if 1 + self.tried.fetch_add(1, Ordering::AcqRel) == self.config.connections {
@@ -126,11 +131,7 @@ impl Load {
         let begun = Instant::now();
         shared.begin.cancel();
         if !is_stopped {
-            let rest = tokio::time::sleep(shared.config.duration);
-            tokio::select! {
-                () = &mut stop => {}
-                () = rest => {}
-            }
+            let _ = timeout(shared.config.duration, stop).await;
         }
         let (measured, at_end) = (begun.elapsed(), Cost::now());
         let connected_at_end = self.connected();

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 use super::chance::Chance;
-use super::config::{LoadProtocol, Mix};
+use super::config::LoadProtocol;
 use super::jobs::Job;
 use super::run::Shared;
 use super::share::{Kind, Verdict};
-use super::tally::record;
 use super::wire::Lost;
 
 /// Digits of the nonce in a work of the getwork dialect: bytes 40 to 47.
@@ -35,8 +34,8 @@ struct Open {
 /// One connection of an emulated miner.
 pub(super) struct Session {
     shared: Arc<Shared>,
-    /// Which of the tallies it counts in, and which of the pools it is connected to.
-    pub(super) shard: usize,
+    /// Which of the miners it is, and which of the pools it is connected to.
+    number: usize,
     pub(super) pool: usize,
     /// All its shares are below their difficulty.
     is_low: bool,
@@ -60,7 +59,7 @@ pub(super) struct Session {
 impl Session {
     pub(super) fn new(shared: Arc<Shared>, number: usize, pool: usize, nonce: u64) -> Self {
         Self {
-            shard: number % shared.tallies.len(),
+            number,
             is_low: number < shared.config.low_miners(),
             shared,
             pool,
@@ -109,17 +108,11 @@ impl Session {
             hex: hex.map(Into::into),
         };
         if self.shared.config.mix.stale > 0.0 && !self.is_low {
-            let oldest = work
-                .job
-                .number
-                .saturating_sub(self.shared.config.stale_age_jobs);
+            let age = self.shared.config.stale_age_jobs;
+            let oldest = work.job.number.saturating_sub(age);
             self.older.push_back(work.clone());
             // What follows the one that is old enough is kept until it is so itself.
-            while self
-                .older
-                .get(1)
-                .is_some_and(|next| next.job.number <= oldest)
-            {
+            while self.older.len() > 1 && self.older[1].job.number <= oldest {
                 self.older.pop_front();
             }
         }
@@ -135,7 +128,7 @@ impl Session {
         let Some(index) = index else { return };
         let open = self.open.remove(index);
         let took = at.saturating_duration_since(open.due);
-        let mut tally = self.shared.tallies[self.shard].lock();
+        let mut tally = self.shared.tally(self.number);
         tally.answered(open.kind, verdict, took);
     }
 
@@ -168,7 +161,7 @@ impl Session {
             due,
             kind,
         });
-        let mut tally = self.shared.tallies[self.shard].lock();
+        let mut tally = self.shared.tally(self.number);
         *tally.sent.entry(kind).or_default() += 1;
         tally.messages_out += 1;
         Some(message)
@@ -176,13 +169,12 @@ impl Session {
 
     /// Notes how late this process was with a share that nothing else kept back.
     pub(super) fn note_lag(&self, due: Instant) {
-        let mut tally = self.shared.tallies[self.shard].lock();
-        record(&mut tally.lag, due.elapsed());
+        self.shared.tally(self.number).lag.record(due.elapsed());
     }
 
     /// Counts what was left over when the connection ended.
     pub(super) fn end(&mut self) {
-        let mut tally = self.shared.tallies[self.shard].lock();
+        let mut tally = self.shared.tally(self.number);
         tally.messages_in += std::mem::take(&mut self.messages_in);
         tally.jobs_in += std::mem::take(&mut self.jobs_in);
         for open in self.open.drain(..) {
@@ -202,18 +194,13 @@ impl Session {
         if self.is_low {
             return Kind::Low;
         }
-        let Mix {
-            stale,
-            duplicate,
-            low,
-            malformed,
-        } = self.shared.config.mix;
+        let mix = self.shared.config.mix;
         // Of the shares of those that send no low ones.
-        let mut at = chance.part() * (100.0 - low);
+        let mut at = chance.part() * (100.0 - mix.low);
         for (kind, part) in [
-            (Kind::Stale, stale),
-            (Kind::Duplicate, duplicate),
-            (Kind::Malformed, malformed),
+            (Kind::Stale, mix.stale),
+            (Kind::Duplicate, mix.duplicate),
+            (Kind::Malformed, mix.malformed),
         ] {
             if at < part {
                 let has_sent = self.last.is_some();

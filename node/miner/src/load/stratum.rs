@@ -15,10 +15,9 @@ use super::session::Session;
 use super::share::Verdict;
 use super::text::without_numbers;
 use super::wire::{Lost, Wire};
+use crate::lines::LINE_BYTES_MAX;
 use crate::protocol::{self, AUTHORIZE_ID, Message, SUBSCRIBE_ID};
 
-/// Longest line of a pool, in bytes.
-const LINE_BYTES_MAX: usize = 16 * 1024;
 /// Bytes read at a time.
 const READ_BYTES: usize = 4 * 1024;
 
@@ -100,7 +99,8 @@ fn take_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), Los
     session.heard();
     // Most lines are one of these two, and neither needs to be parsed.
     if let Some(id) = accepted_id(line) {
-        return take_accepted(id, session, now);
+        take_accepted(id, session, now);
+        return Ok(());
     }
     if is_notification(line) {
         let jobs = session.shared().jobs[session.pool].clone();
@@ -110,41 +110,29 @@ fn take_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), Los
         return Ok(());
     }
     let text = String::from_utf8_lossy(line);
-    match protocol::parse(&text) {
-        Ok(Message::Answer { id, result }) => match (id, result) {
-            (SUBSCRIBE_ID, Ok(_)) => Ok(()),
-            (SUBSCRIBE_ID | AUTHORIZE_ID, Err(words)) => Err(Lost::because(&words)),
-            (id, Ok(_)) => take_accepted(id, session, now),
-            (id, Err(words)) => {
-                let verdict = Verdict::Refused {
-                    code: error_code(&text),
-                    words: without_numbers(&words),
-                };
-                session.answer(Some(id), verdict, now);
-                Ok(())
-            }
-        },
-        Ok(Message::Ping { id }) => {
-            session.replies.extend(protocol::pong(&id).into_bytes());
-            Ok(())
+    match protocol::parse(&text).map_err(|problem| Lost::because(&problem))? {
+        Message::Answer(id, Ok(_)) => take_accepted(id, session, now),
+        Message::Answer(SUBSCRIBE_ID | AUTHORIZE_ID, Err(words)) => {
+            return Err(Lost::because(&words));
         }
-        Ok(Message::Print { text, .. }) => {
-            session.last_words = Some(without_numbers(&text));
-            Ok(())
+        Message::Answer(id, Err(words)) => {
+            let (code, words) = (error_code(&text), without_numbers(&words));
+            session.answer(Some(id), Verdict::Refused { code, words }, now);
         }
-        Ok(Message::Reconnect) => Err(Lost::because("the pool asked to go elsewhere")),
-        Ok(_) => Ok(()),
-        Err(problem) => Err(Lost::because(&problem)),
+        Message::Ping(id) => session.replies.extend(protocol::pong(&id).into_bytes()),
+        Message::Print(_, text) => session.last_words = Some(without_numbers(&text)),
+        Message::Reconnect => return Err(Lost::because("the pool asked to go elsewhere")),
+        _ => {}
     }
+    Ok(())
 }
 
-fn take_accepted(id: u64, session: &mut Session, now: Instant) -> Result<(), Lost> {
+fn take_accepted(id: u64, session: &mut Session, now: Instant) {
     match id {
         AUTHORIZE_ID => session.is_authorized = true,
         SUBSCRIBE_ID => {}
         id => session.answer(Some(id), Verdict::Accepted, now),
     }
-    Ok(())
 }
 
 /// The id in `{"id":N,"result":true}`.

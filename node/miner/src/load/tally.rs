@@ -17,23 +17,30 @@ const OTHER_REASONS: &str = "other reasons";
 const MICROS_MAX: u64 = 3_600_000_000;
 
 /// Times in microseconds, to three digits; it grows with what it is given.
-pub(super) fn new_histogram() -> Histogram<u64> {
-    Histogram::new(3).expect("three digits are within what the library can do")
+pub(super) struct Times(pub(super) Histogram<u64>);
+
+impl Default for Times {
+    fn default() -> Self {
+        Self(Histogram::new(3).expect("three digits are within what the library can do"))
+    }
 }
 
-/// Counts a time; one of more than an hour counts as an hour.
-pub(super) fn record(histogram: &mut Histogram<u64>, time: Duration) {
-    let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-    // A histogram that grows takes whatever is below its bound.
-    let _ = histogram.record(micros.min(MICROS_MAX));
+impl Times {
+    /// Counts a time; one of more than an hour counts as an hour.
+    pub(super) fn record(&mut self, time: Duration) {
+        let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        // A histogram that grows takes whatever is below its bound.
+        let _ = self.0.record(micros.min(MICROS_MAX));
+    }
 }
 
 /// Counts.
+#[derive(Default)]
 pub(super) struct Tally {
     /// From when a connection was due to the miner's first job.
-    pub(super) connects: Histogram<u64>,
+    pub(super) connects: Times,
     /// As `connects`, of miners that had been connected before.
-    pub(super) reconnects: Histogram<u64>,
+    pub(super) reconnects: Times,
     /// Why connections did not come about.
     pub(super) connect_failures: BTreeMap<String, u64>,
     /// Why connections ended before the load did.
@@ -45,36 +52,15 @@ pub(super) struct Tally {
     /// Shares that were due and never sent, because too many had no answer.
     pub(super) overdue: u64,
     /// From when an accepted share was due to its answer.
-    pub(super) accepted: Histogram<u64>,
+    pub(super) accepted: Times,
     /// From when a refused share was due to its answer.
-    pub(super) refused: Histogram<u64>,
+    pub(super) refused: Times,
     /// From when a share was due to when it was sent, of those that nothing kept back but this
     /// process.
-    pub(super) lag: Histogram<u64>,
+    pub(super) lag: Times,
     pub(super) messages_in: u64,
     pub(super) messages_out: u64,
     pub(super) jobs_in: u64,
-}
-
-impl Default for Tally {
-    fn default() -> Self {
-        Self {
-            connects: new_histogram(),
-            reconnects: new_histogram(),
-            connect_failures: BTreeMap::new(),
-            disconnects: BTreeMap::new(),
-            sent: BTreeMap::new(),
-            verdicts: BTreeMap::new(),
-            unanswered: BTreeMap::new(),
-            overdue: 0,
-            accepted: new_histogram(),
-            refused: new_histogram(),
-            lag: new_histogram(),
-            messages_in: 0,
-            messages_out: 0,
-            jobs_in: 0,
-        }
-    }
 }
 
 impl Tally {
@@ -84,13 +70,13 @@ impl Tally {
             Verdict::Accepted => &mut self.accepted,
             Verdict::Refused { .. } => &mut self.refused,
         };
-        record(times, took);
+        times.record(took);
         let has_room = self.verdicts.len() < REASONS_MAX;
-        let key = (kind, verdict);
-        let key = match has_room || self.verdicts.contains_key(&key) {
-            true => key,
-            false => (kind, forget_words(key.1)),
-        };
+        let mut key = (kind, verdict);
+        let is_counted_apart = has_room || self.verdicts.contains_key(&key);
+        if !is_counted_apart && let Verdict::Refused { words, .. } = &mut key.1 {
+            *words = OTHER_REASONS.into();
+        }
         *self.verdicts.entry(key).or_default() += 1;
     }
 
@@ -104,7 +90,7 @@ impl Tally {
             (&mut self.lag, &other.lag),
         ] {
             // Both resize themselves, so that nothing is out of range.
-            let _ = mine.add(theirs);
+            let _ = mine.0.add(&theirs.0);
         }
         sum(&mut self.connect_failures, &other.connect_failures);
         sum(&mut self.disconnects, &other.disconnects);
@@ -123,16 +109,6 @@ pub(super) fn count(reasons: &mut BTreeMap<String, u64>, reason: &str) {
     let has_room = reasons.len() < REASONS_MAX || reasons.contains_key(reason);
     let reason = if has_room { reason } else { OTHER_REASONS };
     *reasons.entry(reason.to_owned()).or_default() += 1;
-}
-
-fn forget_words(verdict: Verdict) -> Verdict {
-    match verdict {
-        Verdict::Accepted => Verdict::Accepted,
-        Verdict::Refused { code, .. } => Verdict::Refused {
-            code,
-            words: OTHER_REASONS.into(),
-        },
-    }
 }
 
 fn sum<K: Ord + Clone>(mine: &mut BTreeMap<K, u64>, theirs: &BTreeMap<K, u64>) {
@@ -163,7 +139,7 @@ mod tests {
         sums.add(&tally);
         sums.add(&tally);
         assert_eq!(sums.verdicts.values().sum::<u64>(), 2_000);
-        assert_eq!((sums.refused.len(), sums.refused.max()), (2_000, 5));
+        assert_eq!((sums.refused.0.len(), sums.refused.0.max()), (2_000, 5));
     }
 
     #[test]
@@ -180,7 +156,7 @@ mod tests {
             (0.75, 2_000_000),
             (1.0, MICROS_MAX),
         ] {
-            let value = sums.accepted.value_at_quantile(quantile);
+            let value = sums.accepted.0.value_at_quantile(quantile);
             assert!(
                 value.abs_diff(micros) <= micros / 1_000,
                 "{quantile}: {value}"

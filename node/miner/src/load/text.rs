@@ -1,14 +1,13 @@
 //! Words of others, made fit to be counted and shown.
 
-/// Longest text kept, in characters.
-const CHARS_MAX: usize = 120;
+use crate::protocol::clean;
 
 /// The text with every number as one `#`, without what could drive a terminal, and cut: two
 /// messages that differ in an age or a difficulty are the same reason.
 pub(super) fn without_numbers(text: &str) -> String {
     let mut words = String::new();
     let mut was_digit = false;
-    for c in text.chars().filter(|c| !c.is_control()).take(CHARS_MAX) {
+    for c in clean(text).chars() {
         match c.is_ascii_digit() {
             true if was_digit => {}
             true => words.push('#'),

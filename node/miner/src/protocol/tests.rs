@@ -2,10 +2,6 @@ use super::*;
 
 const HASH: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
 
-fn difficulty(value: u64) -> Difficulty {
-    Difficulty::from_u64(value).unwrap()
-}
-
 #[test]
 fn requests_are_compact_lines() {
     assert_eq!(
@@ -79,11 +75,8 @@ fn difficulties_are_whole_and_above_zero() {
         ("1", 1),
     ] {
         let line = format!(r#"{{"method":"mining.set_difficulty","params":[{text}]}}"#);
-        assert_eq!(
-            parse(&line),
-            Ok(Message::SetDifficulty(difficulty(expected))),
-            "{text}"
-        );
+        let expected = Message::SetDifficulty(Difficulty::from_u64(expected).unwrap());
+        assert_eq!(parse(&line), Ok(expected), "{text}");
     }
     for text in ["0", "-5", "0.5", "1.5", "null", "\"x\"", "[]", "1e400"] {
         let line = format!(r#"{{"method":"mining.set_difficulty","params":[{text}]}}"#);
@@ -93,27 +86,19 @@ fn difficulties_are_whole_and_above_zero() {
 
 #[test]
 fn answers_carry_the_pools_words() {
-    for (line, id, result) in [
-        (r#"{"id":4,"result":true}"#, 4, Ok(json!(true))),
-        (
-            r#"{"id":"4","result":true,"error":null}"#,
-            4,
-            Ok(json!(true)),
-        ),
-        (r#"{"id":4,"result":null}"#, 4, Ok(Value::Null)),
+    for (line, result) in [
+        (r#"{"id":4,"result":true}"#, Ok(json!(true))),
+        (r#"{"id":"4","result":true,"error":null}"#, Ok(json!(true))),
+        (r#"{"id":4,"result":null}"#, Ok(Value::Null)),
         (
             r#"{"id":4,"result":null,"error":{"code":23,"message":"Low difficulty share"}}"#,
-            4,
-            Err("Low difficulty share".to_owned()),
+            Err("Low difficulty share"),
         ),
-        (
-            r#"{"id":4,"error":[21,"Stale",null]}"#,
-            4,
-            Err("Stale".to_owned()),
-        ),
-        (r#"{"id":4,"error":"no"}"#, 4, Err("no".to_owned())),
+        (r#"{"id":4,"error":[21,"Stale",null]}"#, Err("Stale")),
+        (r#"{"id":4,"error":"no"}"#, Err("no")),
     ] {
-        assert_eq!(parse(line), Ok(Message::Answer { id, result }), "{line}");
+        let answer = Message::Answer(4, result.map_err(str::to_owned));
+        assert_eq!(parse(line), Ok(answer), "{line}");
     }
 }
 
@@ -121,16 +106,11 @@ fn answers_carry_the_pools_words() {
 fn everything_else_is_named_not_fatal() {
     assert_eq!(
         parse(r#"{"id":1,"method":"mining.dance","params":[]}"#),
-        Ok(Message::Unknown {
-            method: "mining.dance".to_owned()
-        })
+        Ok(Message::UnknownMethod("mining.dance".to_owned()))
     );
     assert_eq!(
         parse(r#"{"method":"mining.print","params":[2,"no \u001b[31mred"]}"#),
-        Ok(Message::Print {
-            severity: Severity::Error,
-            text: "no [31mred".to_owned()
-        })
+        Ok(Message::Print(Severity::Error, "no [31mred".to_owned()))
     );
     for line in [
         "",

@@ -7,8 +7,8 @@ use raftpool_miner::{MinerConfig, PoolAddress, Timing};
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
 
 /// Longest time anything may take.
@@ -39,20 +39,29 @@ impl Pool {
     }
 
     pub fn address(&self) -> PoolAddress {
-        self.listener
-            .local_addr()
-            .unwrap()
-            .to_string()
-            .parse()
-            .unwrap()
+        let address = self.listener.local_addr().unwrap();
+        address.to_string().parse().unwrap()
     }
 
     pub async fn accept(&self) -> Peer {
-        let (stream, _) = timeout(DEADLINE, self.listener.accept())
-            .await
-            .unwrap()
-            .unwrap();
-        Peer::new(stream)
+        let (stream, _) = in_time(self.listener.accept()).await.unwrap();
+        let (reader, writer) = stream.into_split();
+        Peer {
+            lines: BufReader::new(reader).lines(),
+            writer,
+            hasher: Hasher::new(),
+        }
+    }
+
+    /// Takes a miner in and sends the job "first".
+    pub async fn welcome(&self, difficulty: u64) -> Peer {
+        let mut peer = self.accept().await;
+        peer.read_handshake().await;
+        peer.answer_subscription().await;
+        peer.send(json!({"id": 2, "result": true})).await;
+        peer.set_difficulty(difficulty).await;
+        peer.notify("first").await;
+        peer
     }
 }
 
@@ -74,6 +83,11 @@ pub fn config(pools: &[&Pool]) -> MinerConfig {
             ..Timing::default()
         },
     }
+}
+
+/// Waits for something that must not take for ever.
+pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
+    timeout(DEADLINE, future).await.expect("it ends in time")
 }
 
 /// Waits until something is so.
@@ -102,15 +116,6 @@ pub struct Peer {
 }
 
 impl Peer {
-    fn new(stream: TcpStream) -> Self {
-        let (reader, writer) = stream.into_split();
-        Self {
-            lines: BufReader::new(reader).lines(),
-            writer,
-            hasher: Hasher::new(),
-        }
-    }
-
     pub async fn send(&mut self, message: Value) {
         self.send_bytes(format!("{message}\n").as_bytes()).await;
     }
@@ -126,9 +131,7 @@ impl Peer {
 
     /// Nothing when the miner is gone.
     pub async fn try_read(&mut self) -> Option<Value> {
-        let line = timeout(DEADLINE, self.lines.next_line())
-            .await
-            .expect("a line in time");
+        let line = in_time(self.lines.next_line()).await;
         Some(serde_json::from_str(&line.ok()??).expect("every line is JSON"))
     }
 
@@ -152,15 +155,6 @@ impl Peer {
     pub async fn answer_subscription(&mut self) {
         let result = json!(["", hex::encode(EXTRA_NONCE), 32, hex::encode(POOL_KEY)]);
         self.send(json!({"id": 1, "result": result})).await;
-    }
-
-    /// Takes the miner in and sends the job "first".
-    pub async fn welcome(&mut self, difficulty: u64) {
-        self.read_handshake().await;
-        self.answer_subscription().await;
-        self.send(json!({"id": 2, "result": true})).await;
-        self.set_difficulty(difficulty).await;
-        self.notify("first").await;
     }
 
     pub async fn set_difficulty(&mut self, difficulty: u64) {

@@ -1,7 +1,6 @@
 use std::time::Duration;
 
 use super::*;
-use crate::load::tally::record;
 
 fn report(fill: impl FnOnce(&mut Tally)) -> LoadReport {
     let config = LoadConfig {
@@ -83,8 +82,8 @@ fn a_job_that_only_some_got_says_nothing_about_the_last() {
 fn a_load_that_is_late_by_itself_says_so() {
     let late = |lag_ms, latency_ms| {
         report(|tally| {
-            record(&mut tally.lag, Duration::from_millis(lag_ms));
-            record(&mut tally.accepted, Duration::from_millis(latency_ms));
+            tally.lag.record(Duration::from_millis(lag_ms));
+            tally.accepted.record(Duration::from_millis(latency_ms));
         })
         .own
         .is_bottleneck
