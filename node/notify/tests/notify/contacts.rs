@@ -1,5 +1,6 @@
 //! Contacts and settings as people type them. Nothing is sent here.
 
+use raftpool_notify::Way::{Discord, Mail, Ntfy, Sms, Telegram, Webhook};
 use raftpool_notify::{Config, ContactError, Way, Ways};
 
 use crate::internet::{Internet, config};
@@ -15,32 +16,24 @@ fn all_ways() -> Config {
 async fn a_contact_has_one_form_however_it_is_typed() {
     let ways = Internet::start().await.ways(all_ways());
     for (way, typed, kept) in [
+        (Mail, " Miner+Pool@Example.ORG\n", "miner+pool@example.org"),
+        (Mail, "A Miner <a@example.org>", "a@example.org"),
+        (Mail, "mailto:a@bücher.example", "a@xn--bcher-kva.example"),
+        (Sms, "+44 (0) 7700-900.123", "+447700900123"),
         (
-            Way::Mail,
-            " Miner+Pool@Example.ORG\n",
-            "miner+pool@example.org",
-        ),
-        (Way::Mail, "A Miner <a@example.org>", "a@example.org"),
-        (
-            Way::Mail,
-            "mailto:a@bücher.example",
-            "a@xn--bcher-kva.example",
-        ),
-        (Way::Sms, "+44 (0) 7700-900.123", "+447700900123"),
-        (
-            Way::Sms,
+            Sms,
             "\u{202a}0044\u{a0}7700/900123\u{202c}",
             "+447700900123",
         ),
-        (Way::Telegram, " -100123 ", "-100123"),
+        (Telegram, " -100123 ", "-100123"),
         (
-            Way::Webhook,
+            Webhook,
             "HTTPS://Hook.test:443/In/#top",
             "https://hook.test/In/",
         ),
-        (Way::Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
+        (Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
         (
-            Way::Discord,
+            Discord,
             "d.test/api/v10/webhooks/1/a",
             "https://d.test/api/v10/webhooks/1/a",
         ),
@@ -55,33 +48,25 @@ async fn what_is_no_contact_is_refused_with_the_cause() {
     let internet = Internet::start().await;
     let ways = internet.ways(all_ways());
     for (way, typed, cause) in [
+        (Mail, "a@example.org\r\nRCPT TO:<b@example.org>", "one line"),
+        (Mail, "a@example.org, b@example.org", "e-mail address"),
+        (Mail, "\"a b\"@example.org", "e-mail address"),
+        (Mail, "a%inner.test@example.org", "e-mail address"),
+        (Mail, "root@localhost", "e-mail address"),
+        (Mail, "root@[10.0.0.1]", "e-mail address"),
+        (Sms, "07700 900123", "with its country"),
+        (Sms, "+1 202 555 0100", "begin with +44, +49"),
+        (Telegram, "@miner", "/start"),
+        (Webhook, "http://hook.test/", "https://"),
+        (Webhook, "https://a:b@hook.test/", "without user"),
+        (Webhook, "https://hook.test:8443/", "port 443"),
+        (Webhook, &format!("hook.test/{}", "ä".repeat(100)), "400"),
         (
-            Way::Mail,
-            "a@example.org\r\nRCPT TO:<b@example.org>",
-            "one line",
-        ),
-        (Way::Mail, "a@example.org, b@example.org", "e-mail address"),
-        (Way::Mail, "\"a b\"@example.org", "e-mail address"),
-        (Way::Mail, "a%inner.test@example.org", "e-mail address"),
-        (Way::Mail, "root@localhost", "e-mail address"),
-        (Way::Mail, "root@[10.0.0.1]", "e-mail address"),
-        (Way::Sms, "07700 900123", "with its country"),
-        (Way::Sms, "+1 202 555 0100", "begin with +44, +49"),
-        (Way::Telegram, "@miner", "/start"),
-        (Way::Webhook, "http://hook.test/", "https://"),
-        (Way::Webhook, "https://a:b@hook.test/", "without user"),
-        (Way::Webhook, "https://hook.test:8443/", "port 443"),
-        (
-            Way::Webhook,
-            &format!("hook.test/{}", "ä".repeat(100)),
-            "400",
-        ),
-        (
-            Way::Discord,
+            Discord,
             "https://discord.test/channels/1/2",
             "webhook's URL",
         ),
-        (Way::Ntfy, "my-rigs", "topic's URL"),
+        (Ntfy, "my-rigs", "topic's URL"),
     ] {
         let error = ways.check(way, typed).unwrap_err().to_string();
         assert!(error.contains(cause), "{typed}: {error}");

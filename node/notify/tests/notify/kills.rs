@@ -48,13 +48,9 @@ impl Mortal {
             reached: Notify::new(),
             woken: Notify::new(),
         });
-        (
-            node.clone(),
-            Service {
-                cluster: node,
-                ..pool.service()
-            },
-        )
+        let mut service = pool.service();
+        service.cluster = node.clone();
+        (node, service)
     }
 
     async fn pass(&self, point: Point) {
@@ -189,8 +185,7 @@ async fn no_sms_goes_twice_wherever_leaders_die() {
 async fn a_sender_that_wakes_after_another_has_run_sends_no_second_sms() {
     for point in [Point::BeforeClaim, Point::Claimed, Point::Sent] {
         for has_new_term in [true, false] {
-            let pool = Pool::new(config()).await;
-            pool.account(1, &contact(Way::Sms));
+            let pool = Pool::with_account(Way::Sms).await;
             pool.raise(1, "rig");
             let (node, service) = Mortal::of(&pool, point);
             let frozen = async {
@@ -212,16 +207,14 @@ async fn a_sender_that_wakes_after_another_has_run_sends_no_second_sms() {
                 node.woken.notify_one();
             };
             tokio::join!(frozen, other);
-            let end = (pool.internet.take().len(), pool.newest(1).state());
-            assert_eq!(end, (1, NoticeState::Sent), "{point:?}");
+            assert_eq!(pool.fate(1), (1, NoticeState::Sent), "{point:?}");
         }
     }
 }
 
 #[tokio::test]
 async fn a_claim_whose_answer_is_lost_sends_one_sms() {
-    let pool = Pool::new(config()).await;
-    pool.account(1, &contact(Way::Sms));
+    let pool = Pool::with_account(Way::Sms).await;
     for fault in [
         Fault::UnknownApplied,
         Fault::UnknownLost,
@@ -231,9 +224,6 @@ async fn a_claim_whose_answer_is_lost_sends_one_sms() {
         pool.raise(1, "rig");
         pool.cluster.fail_next(1, fault);
         pool.send().await;
-        assert_eq!(
-            (pool.internet.take().len(), pool.newest(1).state()),
-            (1, NoticeState::Sent)
-        );
+        assert_eq!(pool.fate(1), (1, NoticeState::Sent));
     }
 }

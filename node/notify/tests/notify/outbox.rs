@@ -16,8 +16,7 @@ use crate::pool::{DAY_MINUTES, MINUTE_MS, Pool, keys, send, share};
 use crate::relay::Relay;
 
 async fn with_a_notice(way: Way) -> Pool {
-    let pool = Pool::new(config()).await;
-    pool.account(1, &contact(way));
+    let pool = Pool::with_account(way).await;
     pool.raise(1, "rig");
     pool
 }
@@ -106,10 +105,7 @@ async fn an_sms_is_tried_again_only_when_it_has_surely_not_gone() {
         (0, NoticeState::Unknown),
     ] {
         pool.send().await;
-        assert_eq!(
-            (pool.internet.take().len(), pool.newest(1).state()),
-            expected
-        );
+        assert_eq!(pool.fate(1), expected);
         pool.pass(60);
     }
 }
@@ -123,16 +119,12 @@ async fn sms_beyond_the_pools_budget_are_not_sent() {
     pool.pass(DAY_MINUTES);
     (1..=5).for_each(|user| pool.raise(user, "rig"));
     pool.send().await;
-    assert_eq!(
-        (pool.internet.take().len(), pool.newest(5).state()),
-        (3, NoticeState::Dropped)
-    );
+    assert_eq!(pool.fate(5), (3, NoticeState::Dropped));
 }
 
 #[tokio::test]
 async fn quiet_hours_follow_the_zone_into_summer_time_and_let_a_log_in_through() {
-    let pool = Pool::new(config()).await;
-    pool.account(1, &contact(Way::Webhook));
+    let pool = Pool::with_account(Way::Webhook).await;
     pool.change(1, Change::SetTimeZone("Europe/Berlin".into()));
     // This night has no 02:30.
     let hours = QuietHours {
@@ -234,8 +226,7 @@ async fn housekeeping_forgets_old_notices_and_idle_accounts_and_else_proposes_no
 
 #[tokio::test]
 async fn the_loops_begin_with_the_lead_greet_a_chat_and_tell_of_a_block() {
-    let pool = Pool::new(config()).await;
-    pool.account(1, &contact(Way::Webhook));
+    let pool = Pool::with_account(Way::Webhook).await;
     pool.switch_on(1, NoticeKind::BlockFound);
     let start = json!({ "update_id": 41, "message": { "chat": { "id": -77 }, "text": "/start" } });
     pool.internet

@@ -10,12 +10,12 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, Fact, Finding, NoticeKind, RaiseNotices, Share};
 use raftpool_ledger::testing::{self, MemoryCluster};
-use raftpool_ledger::view::{self, LedgerView, Notice};
+use raftpool_ledger::view::{self, LedgerView, Notice, NoticeState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::{Alarm, Config, Contact, Host, Metrics, Sender, Service, Way, Ways};
 use raftpool_secrets::{Keyring, Purpose};
 
-use crate::internet::{DEADLINE, Internet};
+use crate::internet::{DEADLINE, Internet, config, contact};
 
 pub const MINUTE_MS: u64 = 60_000;
 pub const DAY_MINUTES: u64 = 1_440;
@@ -61,6 +61,13 @@ impl Pool {
         };
         pool.apply(testing::change_settings(testing::sample_settings()));
         pool.apply(testing::finalize_version(1));
+        pool
+    }
+
+    /// A pool with account 1, which is reached in this way.
+    pub async fn with_account(way: Way) -> Self {
+        let pool = Self::new(config()).await;
+        pool.account(1, &contact(way));
         pool
     }
 
@@ -186,6 +193,11 @@ impl Pool {
                 .join(" | ")
         });
         told.collect()
+    }
+
+    /// Requests that have arrived since the last look, and the state of an account's newest notice.
+    pub fn fate(&self, user: u64) -> (usize, NoticeState) {
+        (self.internet.take().len(), self.newest(user).state())
     }
 
     pub fn newest(&self, user: u64) -> Notice {

@@ -71,55 +71,38 @@ const NTFY: &[Field] = &[
 
 /// The service's answer of success, or what is wrong with the request.
 pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
-    match seen.header("host") {
+    let bot = |method| format!("/bot{BOT_TOKEN}/{method}");
+    let success = match seen.header("host") {
         "twilio.test" => {
             let path = format!("/2010-04-01/Accounts/{TWILIO_SID}/Messages.json");
             check(seen, &path, FORM, TWILIO)?;
-            Ok((
-                201,
-                json!({ "sid": format!("SM{:032}", 1), "status": "queued" }),
-            ))
+            let sid = format!("SM{:032}", 1);
+            return Ok((201, json!({ "sid": sid, "status": "queued" })));
         }
         "vonage.test" => {
             check(seen, "/sms/json", FORM, VONAGE)?;
-            Ok((
-                200,
-                json!({ "message-count": "1", "messages": [{ "status": "0" }] }),
-            ))
+            json!({ "message-count": "1", "messages": [{ "status": "0" }] })
         }
         "telegram.test" if seen.path.ends_with("/getUpdates") => {
-            check(
-                seen,
-                &format!("/bot{BOT_TOKEN}/getUpdates"),
-                JSON,
-                GET_UPDATES,
-            )?;
-            Ok((200, json!({ "ok": true, "result": [] })))
+            check(seen, &bot("getUpdates"), JSON, GET_UPDATES)?;
+            json!({ "ok": true, "result": [] })
         }
         "telegram.test" => {
-            check(
-                seen,
-                &format!("/bot{BOT_TOKEN}/sendMessage"),
-                JSON,
-                SEND_MESSAGE,
-            )?;
-            Ok((200, json!({ "ok": true, "result": { "message_id": 1 } })))
+            check(seen, &bot("sendMessage"), JSON, SEND_MESSAGE)?;
+            json!({ "ok": true, "result": { "message_id": 1 } })
         }
         "discord.test" => {
-            check(
-                seen,
-                "/api/webhooks/123/hook-token?wait=true",
-                JSON,
-                DISCORD,
-            )?;
-            Ok((200, json!({ "id": "1" })))
+            let path = "/api/webhooks/123/hook-token?wait=true";
+            check(seen, path, JSON, DISCORD)?;
+            json!({ "id": "1" })
         }
         "ntfy.test" => {
             check(seen, "/", JSON, NTFY)?;
-            Ok((200, json!({ "id": "1", "event": "message" })))
+            json!({ "id": "1", "event": "message" })
         }
-        _ => Ok((200, json!({}))),
-    }
+        _ => json!({}),
+    };
+    Ok((200, success))
 }
 
 fn check(seen: &Seen, path: &str, content_type: &str, fields: &[Field]) -> Result<(), String> {

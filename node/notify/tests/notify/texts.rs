@@ -6,7 +6,7 @@ use raftpool_ledger::testing;
 use raftpool_ledger::text::is_plain;
 use raftpool_notify::{Message, Way};
 
-use crate::internet::{config, contact};
+use crate::internet::contact;
 use crate::pool::{Pool, address, share};
 use crate::relay::Relay;
 use crate::services::text;
@@ -108,8 +108,7 @@ async fn pay(pool: &Pool, number: u8) {
 
 #[tokio::test]
 async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
-    let pool = Pool::new(config()).await;
-    pool.account(1, &contact(Way::Webhook));
+    let pool = Pool::with_account(Way::Webhook).await;
     pool.apply(testing::record_block([1; 32], 9, share(1, "rig")));
     pool.apply(testing::settle_block([1; 32], 100_000, 9));
     let mut told = Vec::new();
