@@ -40,26 +40,14 @@ fn check_division<D: Division>(random: &mut StdRng) {
         let (high, low, divisor) = (edgy(random), edgy(random), edgy(random).max(1));
         let wide = u128::from(divisor);
         let context = format!("{high:#x}:{low:#x} by {divisor:#x}");
-        assert_eq!(
-            D::remainder(high, low, divisor),
-            (join(high, low) % wide) as u64,
-            "{context}"
-        );
-        assert_eq!(
-            D::quotient(high, low, divisor),
-            (join(high, low) / wide) as u64,
-            "{context}"
-        );
-        assert_eq!(
-            D::remainder_narrow(low, divisor),
-            low % divisor,
-            "{context}"
-        );
-        assert_eq!(
-            D::remainder_low_small(high, low, divisor),
-            (join(high, low) % wide) as u64,
-            "{context}"
-        );
+        let whole = join(high, low);
+        let (quotient, remainder) = ((whole / wide) as u64, (whole % wide) as u64);
+        assert_eq!(D::remainder(high, low, divisor), remainder, "{context}");
+        assert_eq!(D::quotient(high, low, divisor), quotient, "{context}");
+        let narrow = D::remainder_narrow(low, divisor);
+        assert_eq!(narrow, low % divisor, "{context}");
+        let low_small = D::remainder_low_small(high, low, divisor);
+        assert_eq!(low_small, remainder, "{context}");
         // A multiple of the divisor and its neighbours, where an estimate errs first.
         let multiple = wide
             .wrapping_mul(u128::from(high))
