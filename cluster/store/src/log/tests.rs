@@ -97,61 +97,61 @@ fn open(directory: &Path) -> Store {
 /// RocksDB counts the end of a range of files to the range.
 #[tokio::test(flavor = "multi_thread")]
 async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path();
-        for start in [0, 20, 40, 60] {
-            let store = open(path);
-            let mut log = store.log();
-            let (flushed, durable) = TypeConfig::oneshot();
-            let flushed = IOFlushed::signal(flushed);
-            log.append((start..start + 20).map(entry), flushed)
-                .await
-                .unwrap();
-            durable.await.unwrap().unwrap();
-            drop(log);
-            store.close().await.unwrap();
-        }
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    for start in [0, 20, 40, 60] {
         let store = open(path);
         let mut log = store.log();
-        let database = &log.core.database;
-        let entries = database.family(family::LOG);
-        let whole = None::<&[u8]>;
-        database.db().compact_range_cf(entries, whole, whole);
-        log.purge(entry(78).log_id).await.unwrap();
+        let (flushed, durable) = TypeConfig::oneshot();
+        let flushed = IOFlushed::signal(flushed);
+        log.append((start..start + 20).map(entry), flushed)
+            .await
+            .unwrap();
+        durable.await.unwrap().unwrap();
         drop(log);
         store.close().await.unwrap();
+    }
+    let store = open(path);
+    let mut log = store.log();
+    let database = &log.core.database;
+    let entries = database.family(family::LOG);
+    let whole = None::<&[u8]>;
+    database.db().compact_range_cf(entries, whole, whole);
+    log.purge(entry(78).log_id).await.unwrap();
+    drop(log);
+    store.close().await.unwrap();
 
-        let store = open(path);
-        let mut log = store.log();
-        let left = log.try_get_log_entries(79..80).await.unwrap();
-        assert_eq!(left, [entry(79)]);
-        drop(log);
-        store.close().await.unwrap();
+    let store = open(path);
+    let mut log = store.log();
+    let left = log.try_get_log_entries(79..80).await.unwrap();
+    assert_eq!(left, [entry(79)]);
+    drop(log);
+    store.close().await.unwrap();
 }
 
 /// As a program of the first versions leaves it, when it purged at the wrong moment.
 #[tokio::test(flavor = "multi_thread")]
 async fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path());
-        let mut log = store.log();
-        let (flushed, durable) = TypeConfig::oneshot();
-        let flushed = IOFlushed::signal(flushed);
-        log.append((0..10).map(entry), flushed).await.unwrap();
-        durable.await.unwrap().unwrap();
-        log.purge(entry(3).log_id).await.unwrap();
-        let database = &log.core.database;
-        let entries = database.family(family::LOG);
-        database.db().delete_cf(entries, key(4)).unwrap();
-        drop(log);
-        store.close().await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    let mut log = store.log();
+    let (flushed, durable) = TypeConfig::oneshot();
+    let flushed = IOFlushed::signal(flushed);
+    log.append((0..10).map(entry), flushed).await.unwrap();
+    durable.await.unwrap().unwrap();
+    log.purge(entry(3).log_id).await.unwrap();
+    let database = &log.core.database;
+    let entries = database.family(family::LOG);
+    database.db().delete_cf(entries, key(4)).unwrap();
+    drop(log);
+    store.close().await.unwrap();
 
-        let store = open(directory.path());
-        let mut log = store.log();
-        let state = log.get_log_state().await.unwrap();
-        assert_eq!(state.last_purged_log_id, Some(entry(4).log_id));
-        let left = log.try_get_log_entries(..).await.unwrap();
-        assert_eq!(left, (5..10).map(entry).collect::<Vec<_>>());
-        drop(log);
-        store.close().await.unwrap();
+    let store = open(directory.path());
+    let mut log = store.log();
+    let state = log.get_log_state().await.unwrap();
+    assert_eq!(state.last_purged_log_id, Some(entry(4).log_id));
+    let left = log.try_get_log_entries(..).await.unwrap();
+    assert_eq!(left, (5..10).map(entry).collect::<Vec<_>>());
+    drop(log);
+    store.close().await.unwrap();
 }
