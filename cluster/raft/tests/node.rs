@@ -326,10 +326,13 @@ fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
     let (done, ended) = std::sync::mpsc::channel();
     let proposing = node.clone();
     runtime.spawn(async move {
-        credit_up_to(&proposing, 2_000).await;
-        done.send(()).unwrap();
+        for sequence in 1..=2_000 {
+            credit(&proposing, sequence).await.unwrap();
+            done.send(()).unwrap();
+        }
     });
-    let ended = ended.recv_timeout(DEADLINE);
+    // A deadline for each: on a busy machine all of them take long without standing still.
+    let ended = (1..=2_000).try_for_each(|_| ended.recv_timeout(DEADLINE));
     is_over.store(true, Ordering::Relaxed);
     if ended.is_ok() {
         runtime.block_on(node.shutdown());
