@@ -22,6 +22,11 @@ use raftpool_store::Fault;
 
 const DEADLINE: Duration = Duration::from_secs(30);
 
+/// A node that runs alone gets less time than a cluster.
+async fn in_time<T>(wait: impl Future<Output = T>) -> T {
+    tokio::time::timeout(DEADLINE, wait).await.unwrap()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn proposed_command_is_applied_and_read_back() {
     let directory = tempfile::tempdir().unwrap();
@@ -252,10 +257,13 @@ async fn hanging_disk_makes_outcomes_unknown_refuses_overload_and_stops_the_node
     }
     // Those who stopped waiting have freed nothing: their proposals are still in memory.
     assert_eq!(node.status().in_flight, 4);
-    wait_stopped(&node).await;
+    in_time(wait_stopped(&node)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk hangs"));
     disk.hangs.store(false, Ordering::SeqCst);
-    wait_until("none is in flight", async || node.status().in_flight == 0).await;
+    in_time(wait_until("none is in flight", async || {
+        node.status().in_flight == 0
+    }))
+    .await;
     node.shutdown().await;
 }
 
@@ -272,8 +280,11 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
     let node = RaftNode::start(config.clone()).await.unwrap();
     found(&node).await;
     credit_up_to(&node, 400).await;
-    wait_purged(&node, 250).await;
-    wait_until("the log is short", async || node.status().log.entries < 150).await;
+    in_time(wait_purged(&node, 250)).await;
+    in_time(wait_until("the log is short", async || {
+        node.status().log.entries < 150
+    }))
+    .await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
@@ -326,13 +337,10 @@ fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
     let (done, ended) = std::sync::mpsc::channel();
     let proposing = node.clone();
     runtime.spawn(async move {
-        for sequence in 1..=2_000 {
-            credit(&proposing, sequence).await.unwrap();
-            done.send(()).unwrap();
-        }
+        credit_up_to(&proposing, 2_000).await;
+        done.send(()).unwrap();
     });
-    // A deadline for each: on a busy machine all of them take long without standing still.
-    let ended = (1..=2_000).try_for_each(|_| ended.recv_timeout(DEADLINE));
+    let ended = ended.recv_timeout(DEADLINE);
     is_over.store(true, Ordering::Relaxed);
     if ended.is_ok() {
         runtime.block_on(node.shutdown());

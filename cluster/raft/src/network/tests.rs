@@ -151,7 +151,8 @@ async fn certificates_are_taken_up_while_the_node_runs() {
     let certificates = scene.certificates(1);
     next.issue(&certificates, 1, &[], now_ms() + 1_800_000)
         .unwrap();
-    until("they are used", async || side().certificate_generation != 1).await;
+    let used = until("they are used", async || side().certificate_generation != 1);
+    tokio::time::timeout(DEADLINE, used).await.unwrap();
     let after = side();
     let longer_ms = after.certificate_expires_at_ms - before.certificate_expires_at_ms;
     assert!((1_799_000..1_900_000).contains(&longer_ms), "{longer_ms}");

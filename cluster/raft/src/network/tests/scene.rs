@@ -15,7 +15,9 @@ use crate::network::{AskError, Channels, Dialer, Method, PeerClient, Purpose, pe
 use crate::testing::{CLUSTER, config, identity};
 use crate::{CertificateAuthority, PeerSettings, RaftNode};
 
-pub const DEADLINE: Duration = Duration::from_secs(30);
+pub const DEADLINE: Duration = Duration::from_secs(10);
+/// For what may take an election.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Whom a call is for, and where it goes.
 pub type Peer = (u64, String);
@@ -36,7 +38,7 @@ pub async fn until(what: &str, condition: impl AsyncFn() -> bool) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    let ended = tokio::time::timeout(DEADLINE, polled).await;
+    let ended = tokio::time::timeout(PATIENCE, polled).await;
     ended.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
