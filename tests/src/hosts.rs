@@ -84,6 +84,8 @@ fn enter(test: &str, count: u8) -> Result<Entry> {
         .arg(std::env::current_exe().context("this test's program")?)
         .args([test, "--exact", "--nocapture"])
         .env(HOSTS_VARIABLE, format!("{} {count}", hosts.prefix))
+        // Its frames would push the cause out of the end of the output.
+        .env("RUST_LIB_BACKTRACE", "0")
         .status()
         .context("run the test among the hosts")?;
     ensure!(status.success(), "{test} failed among the hosts: {status}");

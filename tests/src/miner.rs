@@ -112,11 +112,20 @@ impl ScriptedMiner {
         Ok(())
     }
 
-    /// Finds an unused nonce for the newest job whose v3 hash meets `difficulty`.
+    /// Finds a share that meets `difficulty`, submits it and reads the answer. New jobs are taken up
+    /// meanwhile: a search of bad luck outlasts the job that it began with.
     ///
     /// # Errors
-    /// When there is no job, or its fields are not what they should be.
-    pub fn solve(&mut self, difficulty: u64) -> Result<u64> {
+    /// When a job's fields are not what they should be, or the pool does not answer.
+    pub async fn mine(&mut self, difficulty: u64) -> Result<()> {
+        while !self.next_nonce_meets(difficulty)? {
+            while self.read_within(Duration::ZERO).await?.is_some() {}
+        }
+        self.submit(self.next_nonce).await?;
+        self.read_answers().await
+    }
+
+    fn next_nonce_meets(&mut self, difficulty: u64) -> Result<bool> {
         let [_, timestamp, work_hash, algorithm] = self.job.as_ref().context("a job")?;
         let mut work = [0; WORK_SIZE];
         hex::decode_to_slice(work_hash, &mut work[..32]).context("work hash")?;
@@ -125,13 +134,9 @@ impl ScriptedMiner {
         hex::decode_to_slice(&self.pool_key, &mut work[80..]).context("pool key")?;
         let algorithm: Algorithm = algorithm.parse()?;
         let target = Difficulty::from_u64(difficulty)?.target();
-        loop {
-            self.next_nonce += 1;
-            work[40..48].copy_from_slice(&self.next_nonce.to_be_bytes());
-            if target.is_met_by(&self.hasher.hash(algorithm, &work)?) {
-                return Ok(self.next_nonce);
-            }
-        }
+        self.next_nonce += 1;
+        work[40..48].copy_from_slice(&self.next_nonce.to_be_bytes());
+        Ok(target.is_met_by(&self.hasher.hash(algorithm, &work)?))
     }
 
     /// Shares that were sent and have no answer.

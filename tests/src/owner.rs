@@ -29,9 +29,7 @@ impl Owner {
         miner.submit_fresh(1).await?;
         miner.read_answers().await?;
         if miner.accepted == 0 {
-            let nonce = miner.solve(miner.difficulty)?;
-            miner.submit(nonce).await?;
-            miner.read_answers().await?;
+            miner.mine(miner.difficulty).await?;
         }
         ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
         Ok(Self { key, address })

@@ -53,9 +53,7 @@ pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
     let before = number_of_blocks(node).await?;
     let stratum = node.stratum().context("the node serves no miners")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "finder", "x").await?;
-    let nonce = miner.solve(NETWORK_DIFFICULTY)?;
-    miner.submit(nonce).await?;
-    miner.read_answers().await?;
+    miner.mine(NETWORK_DIFFICULTY).await?;
     ensure!(
         miner.accepted == 1,
         "the solving share was refused: {:?}",

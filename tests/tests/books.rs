@@ -26,9 +26,7 @@ async fn work_for_pps(pool: &Pool, shares: u64) -> Result<()> {
     let mut miner =
         ScriptedMiner::connect(pool.stratum(), MINERS[1], "paid", "scheme=pps,d=4").await?;
     for _ in 0..shares {
-        let nonce = miner.solve(4)?;
-        miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.mine(4).await?;
     }
     ensure!(miner.accepted == shares, "refused: {:?}", miner.refused);
     Ok(())

@@ -77,9 +77,7 @@ async fn record(version: u32) -> Result<()> {
     for worker in ["cellar", "attic"] {
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], worker, "x").await?;
         for _ in 0..15 {
-            let nonce = miner.solve(miner.difficulty)?;
-            miner.submit(nonce).await?;
-            miner.read_answers().await?;
+            miner.mine(miner.difficulty).await?;
         }
     }
     find_block(through).await?;

@@ -15,9 +15,7 @@ async fn a_share_becomes_a_confirmed_payout_and_a_restart_goes_on() -> Result<()
 
     // A second miner has work in the window, so that the block is shared.
     let mut other = ScriptedMiner::connect(pool.stratum(), MINERS[1], "other", "x").await?;
-    let nonce = other.solve(other.difficulty)?;
-    other.submit(nonce).await?;
-    other.read_answers().await?;
+    other.mine(other.difficulty).await?;
     ensure!(other.accepted == 1, "refused: {:?}", other.refused);
 
     let hash = find_block(&pool).await?;
@@ -63,9 +61,7 @@ async fn a_solo_block_pays_its_finder_alone_and_an_orphan_pays_nobody() -> Resul
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let mut solo = ScriptedMiner::connect(pool.stratum(), MINERS[1], "w", "scheme=solo").await?;
-    let nonce = solo.solve(24)?;
-    solo.submit(nonce).await?;
-    solo.read_answers().await?;
+    solo.mine(24).await?;
     ensure!(solo.accepted == 1, "refused: {:?}", solo.refused);
     let blocks = pool.api("/api/v1/blocks").await?;
     ensure!(blocks["items"][0]["scheme"] == json!("solo"), "{blocks}");

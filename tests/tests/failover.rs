@@ -184,9 +184,7 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     .await?;
 
     let mut miner = connect(&pool, 3, "remote").await?;
-    let nonce = miner.solve(NETWORK_DIFFICULTY)?;
-    miner.submit(nonce).await?;
-    miner.read_answers().await?;
+    miner.mine(NETWORK_DIFFICULTY).await?;
     ensure!(miner.accepted == 1, "{:?}", miner.refused);
     let settled = wait::until("the block is settled", DEADLINE, || async {
         let blocks = pool

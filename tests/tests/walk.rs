@@ -230,9 +230,7 @@ impl Walk {
     async fn is_mined_at(&self) -> Result<()> {
         let stratum = (self.hosts.host(3).ip, 5_077).into();
         let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
-        let nonce = miner.solve(miner.difficulty)?;
-        miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.mine(miner.difficulty).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.refused);
         Ok(())
     }

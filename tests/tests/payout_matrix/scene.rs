@@ -105,9 +105,7 @@ impl Scene<'_> {
         let leader = self.leader_with_new_jobs().await?;
         let stratum = leader.process.stratum().context("no miners are served")?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "helper", "x").await?;
-        let nonce = miner.solve(SHARE_DIFFICULTY)?;
-        miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.mine(SHARE_DIFFICULTY).await?;
         ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
         let block = find_block(self.through(&leader)).await?;
         // It is sent to the daemons while it is recorded; a daemon that is cut off right now would
