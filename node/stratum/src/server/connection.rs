@@ -4,13 +4,14 @@
 //! one that takes no bytes for a while is dropped; nobody else notices (promise P9, tried by
 //! `a_slow_reader_does_not_block_others`). Jobs are taken from a cell that holds the newest one.
 
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use prometheus::IntGauge;
 use tokio::sync::{mpsc, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, Sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::abuse::bans::BANNED;
@@ -119,8 +120,11 @@ impl<D: Dialect> Connection<D> {
         // In some dialects a miner is ready before its first word.
         self.welcome_if_ready();
         self.flush().await?;
+        // Kept from one event to the next: to wait for either anew takes locks that all connections share.
+        let mut end = pin!(end_of(self.client.clone(), drain.child_token()));
+        let mut timer = pin!(tokio::time::sleep_until(self.next_timer()));
         loop {
-            let event = self.next_event(drain).await;
+            let event = self.next_event(end.as_mut(), timer.as_mut()).await;
             let next = match event {
                 Event::Drain => return self.stop().await,
                 Event::Dismissed => return Err(self.dismiss().await),
@@ -153,21 +157,28 @@ impl<D: Dialect> Connection<D> {
     }
 
     /// Answers before anything else, so that they cannot pile up behind what the miner sends.
-    async fn next_event(&mut self, drain: &CancellationToken) -> Event<D::Input> {
+    async fn next_event(
+        &mut self,
+        end: Pin<&mut impl Future<Output = Event<D::Input>>>,
+        mut timer: Pin<&mut Sleep>,
+    ) -> Event<D::Input> {
         let is_ready = self.dialect.is_ready();
-        let timer = self.next_timer();
-        let read = read_from(self.read_from, &mut self.dialect);
+        let due = self.next_timer();
+        if timer.deadline() != due {
+            timer.as_mut().reset(due);
+        }
+        let put_off = Some(self.read_from).filter(|at| *at > self.last_input);
+        let read = read_from(put_off, &mut self.dialect);
         tokio::select! {
             biased;
-            () = drain.cancelled() => Event::Drain,
-            _ = self.client.dismissal().wait() => Event::Dismissed,
+            event = end => event,
             answer = self.answers.recv() => Event::Answer(answer),
             () = ban_of(&mut self.ban) => Event::Banned,
             changed = self.jobs.changed(), if is_ready => match changed {
                 Ok(()) => Event::Job,
                 Err(_) => Event::Drain,
             },
-            () = tokio::time::sleep_until(timer) => Event::Timer,
+            () = timer => Event::Timer,
             input = read => Event::Input(input),
         }
     }
@@ -329,9 +340,22 @@ fn burst_ago() -> Instant {
 }
 
 /// Reads, but not before its time. Nothing is lost when it is not waited for to the end.
-async fn read_from<D: Dialect>(at: Instant, dialect: &mut D) -> D::Input {
-    tokio::time::sleep_until(at).await;
+async fn read_from<D: Dialect>(at: Option<Instant>, dialect: &mut D) -> D::Input {
+    match at {
+        Some(at) => tokio::time::sleep_until(at).await,
+        // A buffer full of lines must not keep the thread from other connections (promise P9).
+        None => tokio::task::coop::consume_budget().await,
+    }
     dialect.read().await
+}
+
+/// Waits until the connection is told to end.
+async fn end_of<I>(client: Arc<Client>, drain: CancellationToken) -> Event<I> {
+    tokio::select! {
+        biased;
+        () = drain.cancelled() => Event::Drain,
+        _ = client.dismissal().wait() => Event::Dismissed,
+    }
 }
 
 /// Waits until the connection's worker is banned.

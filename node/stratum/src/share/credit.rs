@@ -114,9 +114,10 @@ impl Batcher {
         }
         let deadline = Instant::now() + self.limits.linger;
         while shares.len() < self.limits.shares_max {
-            match tokio::time::timeout_at(deadline, self.queue.recv()).await {
-                Ok(Some(share)) => shares.push(share),
-                Ok(None) | Err(_) => break,
+            let room = self.limits.shares_max - shares.len();
+            let more = self.queue.recv_many(&mut shares, room);
+            if let Ok(0) | Err(_) = tokio::time::timeout_at(deadline, more).await {
+                break;
             }
         }
         let waiting = level(self.queue.len());

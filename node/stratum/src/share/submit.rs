@@ -221,11 +221,10 @@ impl SeenShares {
         if key.job < self.oldest_job {
             return false;
         }
-        let shares = self.by_job.entry(key.job).or_default();
-        if shares.contains_key(&key.work) {
+        let Entry::Vacant(place) = self.by_job.entry(key.job).or_default().entry(key.work) else {
             return false;
-        }
-        shares.insert(key.work, ShareResult::Credited);
+        };
+        place.insert(ShareResult::Credited);
         self.credited += 1;
         true
     }
