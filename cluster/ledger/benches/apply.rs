@@ -17,6 +17,8 @@ use raftpool_ledger::{EntryContext, apply, compose};
 
 const ROUNDS: usize = 9;
 const COMMANDS: u64 = 2_000;
+/// Once over the commands takes two milliseconds, which measure the machine more than the ledger.
+const REFUSALS_REPEATED: u64 = 500;
 const SHARES: u64 = 100;
 const MINERS: u64 = 1_000;
 /// Entries the store applies to one overlay.
@@ -53,8 +55,13 @@ fn main() {
         SHARES,
     );
     let old = vec![batch(0); COMMANDS as usize];
-    let refusals = rounds(|| ledger.apply(&old));
-    print_rate("the same, refused as too old", &refusals, COMMANDS, 0);
+    let refusals = rounds(|| (0..REFUSALS_REPEATED).map(|_| ledger.apply(&old)).sum());
+    print_rate(
+        "the same, refused as too old",
+        &refusals,
+        COMMANDS * REFUSALS_REPEATED,
+        0,
+    );
     let mut number = 0;
     let mut block_rounds = || {
         let commands: Vec<Command> = (0..20).flat_map(|_| block(&mut number)).collect();
