@@ -3,7 +3,7 @@
 use openraft::EntryPayload;
 use prost::Message;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::state::Overlay;
+use raftpool_ledger::state::{Changes, Overlay};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{ApplyError, EntryContext, StateError};
 use rocksdb::WriteBatch;
@@ -21,10 +21,12 @@ impl StateCore {
     /// Applies entries in order and writes everything that follows from them in one batch.
     pub(crate) fn apply(&self, entries: &[Entry]) -> Result<(), StoreError> {
         self.fail_stop.check()?;
+        let mut cache = self.cache.lock();
         let database = self.database()?;
         let snapshot = database.db().snapshot();
         let view = StateView::new(&snapshot, &database);
-        let mut overlay = Overlay::new(&view);
+        let cached = cache.over(&view);
+        let mut overlay = Overlay::new(&cached);
         let mut position = self.position.lock().clone();
         let mut outcomes = Vec::with_capacity(entries.len());
         let mut checkpoints = Vec::new();
@@ -43,13 +45,15 @@ impl StateCore {
                 checkpoints.push(Checkpoint { index, digest });
             }
         }
-        let batch = batch_of(&database, overlay, &position);
+        let changes = overlay.into_changes();
+        let batch = batch_of(&database, &changes, &position);
         if let Some(fault) = &self.options.fault {
             fault
                 .before_state_write()
                 .map_err(StoreError::write("the state"))?;
         }
         database.write("the state", batch)?;
+        cache.update(changes);
         let applied = position.applied.map(|applied| applied.index());
         *self.position.lock() = position;
         self.checkpoints.extend(checkpoints);
@@ -119,13 +123,13 @@ fn apply_one(
     }
 }
 
-fn batch_of(database: &Database, overlay: Overlay<'_>, position: &Position) -> WriteBatch {
+fn batch_of(database: &Database, changes: &Changes, position: &Position) -> WriteBatch {
     let (ledger, meta) = (
         database.family(family::LEDGER),
         database.family(family::META),
     );
     let mut batch = WriteBatch::default();
-    for (key, change) in overlay.into_changes() {
+    for (key, change) in changes {
         match change {
             Some(value) => batch.put_cf(ledger, key, value),
             None => batch.delete_cf(ledger, key),

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use rocksdb::WriteBatch;
 use tokio::sync::watch;
 
+use super::cache::RecordCache;
 use super::checkpoint::Checkpoints;
 use super::generation;
 use super::outcomes::Outcomes;
@@ -29,6 +30,8 @@ pub(crate) const CLUSTER: &str = "cluster";
 pub(crate) struct StateCore {
     /// The generation in use; `None` once the store is closed.
     database: ArcSwapOption<Database>,
+    /// Records of that generation; held by whoever writes or replaces it.
+    pub(super) cache: Mutex<RecordCache>,
     /// `state/`.
     pub(super) directory: PathBuf,
     pub(crate) options: StoreOptions,
@@ -92,6 +95,7 @@ impl StateCore {
         let (applied, _) = watch::channel(position.applied.map(|applied| applied.index()));
         Ok(Self {
             database: ArcSwapOption::new(Some(Arc::new(database))),
+            cache: Mutex::default(),
             directory,
             options: options.clone(),
             claim: Mutex::new(Some(claim)),
@@ -116,6 +120,8 @@ impl StateCore {
         files: &crate::snapshot::SnapshotFiles,
     ) -> Result<(), StoreError> {
         self.fail_stop.check()?;
+        let mut cache = self.cache.lock();
+        *cache = RecordCache::default();
         let claim = self.claim.lock().clone().ok_or(StoreError::Closed)?;
         let kept = self.snapshots.adopt(files, meta)?;
         let old = self.database()?;

@@ -8,15 +8,11 @@
 //! names the one in use. Installing a snapshot makes a new generation and replaces that file.
 
 mod apply;
-
+mod cache;
 mod checkpoint;
-
 mod core;
-
 pub(crate) mod generation;
-
 mod outcomes;
-
 mod read;
 
 use std::io;
