@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs benchmarks of this clone and of the previous release (tests/previous-release) in turn, and prints the
-# medians of their rates, with median and range of new over old. A round of all three takes 2.5 minutes.
+# medians of their rates, with median and range of new over old. A round of all three takes three minutes.
 #   ops/bin/compare-speed.sh FILE ROUNDS [apply] [commit] [pool]
 #     FILE      takes every figure; those that it has already count as well
 #     ROUNDS    0 only builds and prints
@@ -44,7 +44,7 @@ lay_out_previous() {
 rates() {
   awk -F': ' '
     / commands\/s \(/ { print $1 "|" $2 + 0 }
-    /^[ 0-9.]+$/ { split($0, column, " "); print column[1] " proposers of " column[2] " shares|" column[3] }
+    /^[ 0-9.]+$/ { split($0, cell, " "); print cell[1] " proposers of " cell[2] " shares, " cell[3] " miners|" cell[4] }
     /verifier threads$/ { sub(/.*, /, ""); hashing = ", " $0 }
     /in flight each:/ { what = substr($1, 3) hashing; print what "|" $2 + 0 }
     /processor time$/ { print what ", by processor time|" $0 + 0 }'

@@ -18,6 +18,7 @@ use raftpool_raft::{Identity, RaftNode, RaftNodeConfig};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 const TIME: Duration = Duration::from_secs(3);
+const CROWD: u64 = 100_000;
 
 fn main() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -26,13 +27,16 @@ fn main() {
     println!(
         "bare write and fdatasync of 4 KiB in a preallocated file: {syncs} per second, p50 {sync_us} us\n"
     );
-    println!("proposers  shares  commands/s   shares/s  per bare sync   p50 us   p99 us  syncs/s");
-    for shares in [1, 100] {
+    println!(
+        "proposers  shares  miners  commands/s   shares/s  per bare sync   p50 us   p99 us  syncs/s"
+    );
+    // Of the crowd, no miner comes again while the store has its records at hand.
+    for (shares, miners) in [(1, 50), (100, 50), (100, CROWD)] {
         for proposers in [1, 8, 64] {
-            let result = runtime.block_on(measure(proposers, shares));
+            let result = runtime.block_on(measure(proposers, shares, miners));
             let ratio_hundredths = result.commands * 100 / syncs.max(1);
             println!(
-                "{proposers:>9}  {shares:>6}  {:>10}  {:>9}  {:>10}.{:02}  {:>7}  {:>7}  {:>7}",
+                "{proposers:>9}  {shares:>6}  {miners:>6}  {:>10}  {:>9}  {:>10}.{:02}  {:>7}  {:>7}  {:>7}",
                 result.commands,
                 result.commands * shares,
                 ratio_hundredths / 100,
@@ -71,7 +75,7 @@ struct Measured {
     p99_us: u64,
 }
 
-async fn measure(proposers: u64, shares: u64) -> Measured {
+async fn measure(proposers: u64, shares: u64, miners: u64) -> Measured {
     let directory = tempfile::tempdir().unwrap();
     let identity = Identity {
         cluster_id: [1; 16],
@@ -89,7 +93,7 @@ async fn measure(proposers: u64, shares: u64) -> Measured {
         let mut took = Vec::new();
         while start.elapsed() < TIME {
             let sequence = sequence.fetch_add(1, Ordering::Relaxed);
-            let batch = batch(sequence, shares);
+            let batch = batch(sequence, shares, miners);
             let begin = Instant::now();
             propose(&node, batch).await;
             took.push(begin.elapsed());
@@ -110,10 +114,10 @@ async fn measure(proposers: u64, shares: u64) -> Measured {
     }
 }
 
-/// Shares of fifty miners, as a node of a busy pool collects them.
-fn batch(sequence: u64, shares: u64) -> Body {
+/// Shares of miners in turn, as a node of a busy pool collects them.
+fn batch(sequence: u64, shares: u64, miners: u64) -> Body {
     let share = |number: u64| {
-        let miner = (sequence * shares + number) % 50;
+        let miner = (sequence * shares + number) % miners;
         sample_share(
             &format!("xel:miner-with-an-address-as-long-as-real-ones-{miner:016}"),
             1_000,
