@@ -291,6 +291,9 @@ fn state_family(database: &Options, cache_bytes: usize) -> Options {
     table.set_pin_top_level_index_and_filter(true);
     let mut family = database.clone();
     family.set_block_based_table_factory(&table);
+    // Most miners have no terms of their own, and in a large pool few are in the memtable.
+    family.set_memtable_whole_key_filtering(true);
+    family.set_memtable_prefix_bloom_ratio(0.02);
     family.set_compression_type(DBCompressionType::Lz4);
     family.set_bottommost_compression_type(DBCompressionType::Zstd);
     family.set_level_compaction_dynamic_level_bytes(true);

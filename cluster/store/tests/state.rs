@@ -112,7 +112,10 @@ async fn snapshot_carries_the_state_to_another_node() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (source, target) = (open(from.path()), open(to.path()));
     apply_usual(&source, 0..300).await;
-    apply_usual(&target, 0..3).await;
+    // One by one, so that the writer has records of before the snapshot in its cache.
+    for index in 0..5 {
+        apply_usual(&target, index..index + 1).await;
+    }
     let taken = snapshot(&source).await;
     apply_usual(&source, 300..310).await;
     let reader = target.reader();

@@ -1,4 +1,4 @@
-//! The records that the writer read last. Every batch of shares asks for the same settings and totals,
+//! The records that the writer reads often. Every batch of shares asks for the same settings and totals,
 //! and for many of the miners of the one before; RocksDB finds each among all of its recent versions.
 //!
 //! A stale record would credit a batch twice (promise P2) or lose money (P4). So the cache belongs to
@@ -7,25 +7,38 @@
 //! `snapshot_carries_the_state_to_another_node`.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
 
 use raftpool_ledger::state::{Changes, Direction, Visit};
 use raftpool_ledger::{StateError, StateRead};
 
-/// About how much memory the records may take.
-const BYTES_MAX: usize = 16 << 20;
-/// About what a record takes beside its key and value.
-const RECORD_BYTES: usize = 128;
+const SLOTS: usize = 16_384;
+/// Of key and value together; larger records are not kept.
+const RECORD_BYTES_MAX: usize = 1_024;
 
 /// `None` says that the database has nothing under a key.
 type Value = Option<Vec<u8>>;
 
-/// Records in two halves, none in both. When the newer half is full, the older one is forgotten.
-#[derive(Default)]
+/// A direct-mapped cache: each key has one slot, by its checksum. Keys that were chosen to share one
+/// are merely read from the database.
 pub(super) struct RecordCache {
-    newer: HashMap<Vec<u8>, Value>,
-    older: HashMap<Vec<u8>, Value>,
-    newer_bytes: usize,
+    slots: Vec<Slot>,
+}
+
+#[derive(Clone, Default)]
+struct Slot {
+    record: Option<Box<(Vec<u8>, Value)>>,
+    /// Checksum of the record's key.
+    kept: u32,
+    /// Checksum of the key that was asked for last. A record comes in when it is asked for twice in a
+    /// row, so that the miners of a large pool, who come rarely, cost no copy and push nothing out.
+    asked: u32,
+}
+
+impl Default for RecordCache {
+    fn default() -> Self {
+        let slots = vec![Slot::default(); SLOTS];
+        Self { slots }
+    }
 }
 
 impl RecordCache {
@@ -35,45 +48,47 @@ impl RecordCache {
         Cached { cache, database }
     }
 
-    /// Follows what was written to the database. What nobody read, such as the journal, takes no room.
+    /// Follows what was written to the database.
     pub(super) fn update(&mut self, written: Changes) {
         for (key, value) in written {
-            if let Some(known) = self.newer.get_mut(&key) {
-                self.newer_bytes += bytes_of(&key, &value);
-                self.newer_bytes -= bytes_of(&key, known);
-                *known = value;
-                self.age_when_full();
-            } else {
-                self.older.remove(&key);
+            let (checksum, slot) = self.slot_of(&key);
+            match slot.find(checksum, &key) {
+                Some(known) if fits(&key, &value) => *known = value,
+                Some(_) => slot.record = None,
+                None => {}
             }
         }
     }
 
     fn get(&mut self, key: &[u8], database: &dyn StateRead) -> Result<Value, StateError> {
-        if let Some(value) = self.newer.get(key) {
+        let (checksum, slot) = self.slot_of(key);
+        let is_asked_again = std::mem::replace(&mut slot.asked, checksum) == checksum;
+        if let Some(value) = slot.find(checksum, key) {
             return Ok(value.clone());
         }
-        let (key, value) = match self.older.remove_entry(key) {
-            Some(record) => record,
-            None => (key.to_vec(), database.get(key)?),
-        };
-        self.newer_bytes += bytes_of(&key, &value);
-        self.newer.insert(key, value.clone());
-        self.age_when_full();
+        let value = database.get(key)?;
+        if is_asked_again && fits(key, &value) {
+            slot.kept = checksum;
+            slot.record = Some(Box::new((key.to_vec(), value.clone())));
+        }
         Ok(value)
     }
 
-    fn age_when_full(&mut self) {
-        if self.newer_bytes > BYTES_MAX / 2 {
-            std::mem::swap(&mut self.newer, &mut self.older);
-            self.newer.clear();
-            self.newer_bytes = 0;
-        }
+    fn slot_of(&mut self, key: &[u8]) -> (u32, &mut Slot) {
+        let checksum = crc32c::crc32c(key);
+        (checksum, &mut self.slots[checksum as usize % SLOTS])
     }
 }
 
-fn bytes_of(key: &[u8], value: &Value) -> usize {
-    RECORD_BYTES + key.len() + value.as_ref().map_or(0, Vec::len)
+impl Slot {
+    fn find(&mut self, checksum: u32, key: &[u8]) -> Option<&mut Value> {
+        let (known, value) = self.record.as_deref_mut()?;
+        (self.kept == checksum && known == key).then_some(value)
+    }
+}
+
+fn fits(key: &[u8], value: &Value) -> bool {
+    key.len() + value.as_ref().map_or(0, Vec::len) <= RECORD_BYTES_MAX
 }
 
 /// A database behind its cache.
@@ -105,43 +120,54 @@ mod tests {
 
     use super::*;
 
-    const VALUE_BYTES_MAX: usize = BYTES_MAX / 32;
-
-    fn bytes_in(half: &HashMap<Vec<u8>, Value>) -> usize {
-        half.iter().map(|(key, value)| bytes_of(key, value)).sum()
+    /// Keys with a slot of their own, keys that share one, and keys that share their whole checksum.
+    fn keys() -> Vec<Vec<u8>> {
+        let numbers = || (0_u32..).map(|number| number.to_be_bytes().to_vec());
+        let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);
+        let twins = [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
+        assert_eq!(crc32c::crc32c(&twins[0]), crc32c::crc32c(&twins[1]));
+        numbers()
+            .take(3)
+            .chain(neighbours.take(3))
+            .chain(twins)
+            .collect()
     }
 
     #[test]
     fn reads_are_those_of_the_database_whatever_is_written_and_forgotten() {
-        let mut random = StdRng::seed_from_u64(1);
+        let (mut random, keys) = (StdRng::seed_from_u64(1), keys());
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
-        for step in 0..10_000 {
-            let key = vec![random.random_range(0..150)];
-            if random.random_bool(0.4) {
-                let value = vec![random.random(); random.random_range(0..VALUE_BYTES_MAX)];
-                let changes = Changes::from([(key, random.random_bool(0.8).then_some(value))]);
+        for step in 0..20_000 {
+            let key = keys.choose(&mut random).unwrap();
+            if random.random_bool(0.3) {
+                let value = vec![random.random(); random.random_range(0..2 * RECORD_BYTES_MAX)];
+                let changes =
+                    Changes::from([(key.clone(), random.random_bool(0.8).then_some(value))]);
                 database.commit(changes.clone());
                 cache.update(changes);
             } else {
-                let found = cache.over(&database).get(&key).unwrap();
-                assert!(found.as_ref() == database.pairs().get(&key), "step {step}");
+                let found = cache.over(&database).get(key).unwrap();
+                assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
-            assert_eq!(cache.newer_bytes, bytes_in(&cache.newer));
-            assert!(cache.newer_bytes + bytes_in(&cache.older) < BYTES_MAX + 2 * VALUE_BYTES_MAX);
+            let kept = cache.slot_of(key).1.record.as_deref();
+            assert!(
+                kept.is_none_or(|(key, value)| fits(key, value)),
+                "step {step}"
+            );
         }
-        assert!(!cache.older.is_empty(), "it was never full");
     }
 
     #[test]
-    fn what_is_read_again_and_again_stays_while_the_rest_goes() {
+    fn a_crowd_that_is_read_once_does_not_push_out_what_is_read_often() {
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
-        let record = |key| (vec![key], Some(vec![key; VALUE_BYTES_MAX]));
-        database.commit((0..100).map(record).collect());
-        let empty = MemoryState::default();
-        for key in 0..100 {
-            cache.get(&[key], &database).unwrap();
-            assert!(cache.get(&[0], &empty).unwrap().is_some(), "after {key}");
+        database.commit(Changes::from([(b"often".to_vec(), Some(vec![7]))]));
+        for _ in 0..2 {
+            cache.get(b"often", &database).unwrap();
         }
-        assert!(cache.get(&[1], &empty).unwrap().is_none());
+        for number in 0..20 * SLOTS {
+            cache.get(&number.to_be_bytes(), &database).unwrap();
+        }
+        let empty = MemoryState::default();
+        assert_eq!(cache.get(b"often", &empty).unwrap(), Some(vec![7]));
     }
 }
