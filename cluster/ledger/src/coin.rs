@@ -2,6 +2,8 @@
 //!
 //! The first coin's books are what everybody else in this crate reads and writes, without a detour.
 
+use std::borrow::Cow;
+
 use crate::apply::advance;
 use crate::command::Command;
 use crate::key::{COIN_XELIS, set_coin};
@@ -23,7 +25,7 @@ impl<'a> CoinState<'a> {
 }
 
 impl StateRead for CoinState<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         self.state.get(&of_coin(key, self.coin))
     }
 

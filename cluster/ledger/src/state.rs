@@ -1,5 +1,6 @@
 //! The ordered key-value state the ledger is folded into.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -38,7 +39,7 @@ pub trait StateRead {
     ///
     /// # Errors
     /// When the store below fails.
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError>;
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError>;
 
     /// Visits every pair with `start <= key < end` in order, until `visit` breaks.
     ///
@@ -103,9 +104,9 @@ impl<'a> Overlay<'a> {
 }
 
 impl StateRead for Overlay<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         match self.changes.get(key) {
-            Some(change) => Ok(change.clone()),
+            Some(change) => Ok(change.as_deref().map(Cow::Borrowed)),
             None => self.base.get(key),
         }
     }
@@ -194,8 +195,8 @@ impl MemoryState {
 }
 
 impl StateRead for MemoryState {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
-        Ok(self.pairs.get(key).cloned())
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
+        Ok(self.pairs.get(key).map(Cow::from))
     }
 
     fn scan(

@@ -4,6 +4,7 @@
 //! an owner from signing in. A read ends with its request: when nobody waits for the answer any more,
 //! the next look into the ledger fails.
 
+use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -262,7 +263,7 @@ impl Awaited<'_> {
 }
 
 impl StateRead for Awaited<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         self.check()?;
         self.state.get(key)
     }

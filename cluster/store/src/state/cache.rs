@@ -6,6 +6,7 @@
 //! `reads_are_those_of_the_database_whatever_is_written_and_forgotten` and
 //! `snapshot_carries_the_state_to_another_node`.
 
+use std::borrow::Cow;
 use std::cell::RefCell;
 
 use raftpool_ledger::state::{Changes, Direction, Visit};
@@ -66,7 +67,7 @@ impl RecordCache {
         if let Some(value) = slot.find(checksum, key) {
             return Ok(value.clone());
         }
-        let value = database.get(key)?;
+        let value = database.get(key)?.map(Cow::into_owned);
         if is_asked_again && fits(key, &value) {
             slot.kept = checksum;
             slot.record = Some(Box::new((key.to_vec(), value.clone())));
@@ -98,8 +99,9 @@ pub(super) struct Cached<'a> {
 }
 
 impl StateRead for Cached<'_> {
-    fn get(&self, key: &[u8]) -> Result<Value, StateError> {
-        self.cache.borrow_mut().get(key, self.database)
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
+        let value = self.cache.borrow_mut().get(key, self.database)?;
+        Ok(value.map(Cow::Owned))
     }
 
     fn scan(
@@ -146,7 +148,7 @@ mod tests {
                 database.commit(changes.clone());
                 cache.update(changes);
             } else {
-                let found = cache.over(&database).get(key).unwrap();
+                let found = cache.get(key, &database).unwrap();
                 assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
             let kept = cache.slot_of(key).1.record.as_deref();

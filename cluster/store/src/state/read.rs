@@ -1,5 +1,6 @@
 //! Consistent reads of the state, beside the writer.
 
+use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -97,9 +98,9 @@ impl<'a> StateView<'a> {
 }
 
 impl StateRead for StateView<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         let value = self.snapshot.get_cf(self.ledger, key);
-        value.map_err(unread_ledger)
+        Ok(value.map_err(unread_ledger)?.map(Cow::Owned))
     }
 
     fn scan(

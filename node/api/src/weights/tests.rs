@@ -1,3 +1,4 @@
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 
@@ -36,7 +37,7 @@ impl<'a> Counting<'a> {
 }
 
 impl StateRead for Counting<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         self.reads.set(self.reads.get() + 1);
         self.state.get(key)
     }
