@@ -31,8 +31,9 @@ release: setup dashboard ## build the production binary
 deb: release ## build a Debian package with the binary, service and documentation
 	@ops/bin/debian-package.sh $(CARGO_TARGET_DIR)/debian
 
-demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal
-	@$(CARGO_TARGET_DIR)/debug/raftpool demo $(DEMO_FLAGS)
+demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal; COINS=xelis,monero adds Monero
+	@ops/setup/demo.sh "$(COINS)"
+	@$(CARGO_TARGET_DIR)/debug/raftpool demo $(if $(COINS),--coins "$(COINS)") $(DEMO_FLAGS)
 
 demo-kill: ## kill a node of the running demo: make demo-kill NODE=1
 	@$(CARGO_TARGET_DIR)/debug/raftpool demo kill $(or $(NODE),1)

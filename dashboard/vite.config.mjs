@@ -31,7 +31,8 @@ function translation() {
     load: (id) => {
       // The panel always loads the English build, so the others need no copy of it.
       if (id.endsWith("/src/features/panel/page.tsx")) return "export default () => null";
-      const [, name] = /\/src\/lib\/messages\/(?!index\.)([\w-]+)\.ts$/.exec(id) ?? [];
+      const [, name] =
+        /\/src\/(?:lib|coins\/[\w-]+)\/messages\/(?!index\.)([\w-]+)\.ts$/.exec(id) ?? [];
       return name ? `export * from "./${language}/${name}"` : null;
     },
   };
@@ -53,8 +54,6 @@ export default defineConfig({
     ),
   },
   build: {
-    // Elsewhere, the program need not be built anew; the browser tests go by the same variable.
-    outDir: process.env.RAFTPOOL_PAGES ?? "dist",
     target: "es2022",
     // Inlined files would be data: addresses, which the content security policy refuses.
     assetsInlineLimit: 0,

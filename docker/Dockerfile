@@ -6,7 +6,7 @@ SHELL ["/bin/bash", "-o", "pipefail", "-c"]
 # Package versions are not pinned; rebuild the image to pick up security fixes.
 # hadolint ignore=DL3008
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends libclang-dev nodejs npm \
+    && apt-get install --yes --no-install-recommends cmake libclang-dev nodejs npm \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
@@ -20,7 +20,7 @@ RUN --mount=type=cache,target=/cache \
     make release && install -D "$RAFTPOOL_CACHE/target/release/raftpool" /out/raftpool
 
 FROM debian:trixie-slim
-# curl runs the health check. The binary links against libstdc++ for RocksDB.
+# curl runs the health check. The binary links against libstdc++ for RocksDB and RandomX.
 # hadolint ignore=DL3008
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates curl libstdc++6 \

@@ -31,7 +31,7 @@ units() {
   for unit in ops/systemd/*; do
     sed 's|/usr/local/bin/raftpool|/bin/true|' "$unit" >"$temporary/${unit##*/}"
   done
-  systemd-analyze verify "$temporary"/*.service
+  systemd-analyze verify "$temporary"/*.service "$temporary"/*.socket
   for unit in ops/systemd/*.service; do
     exposure=$(systemd-analyze security --offline=true --threshold=20 "$unit" | tail -1) ||
       fail "${unit##*/} is too open: $exposure"
@@ -63,6 +63,8 @@ installation() {
   chmod 0644 "$root/etc/raftpool/raftpool.toml"
   second=$(ops/setup/install.sh --binary "$raftpool" --destdir "$root")
   [[ $first == *"wrote /etc/systemd/system/raftpool.service"* ]] || fail "install.sh wrote no unit: $first"
+  [[ $first == *raftpool-hasher.socket* && $first == *raftpool-hasher@.service* ]] ||
+    fail "install.sh wrote no hasher units: $first"
   [[ $second != *wrote* ]] || fail "install.sh wrote something again: $second"
   tail -1 "$root/etc/raftpool/raftpool.toml" | grep -q edited || fail "install.sh undid an edit"
   [ "$(stat -c %a "$root/etc/raftpool/raftpool.toml")" = 640 ] || fail "everybody may still read the configuration"
@@ -109,10 +111,12 @@ package() {
     raftpool config check /etc/raftpool/raftpool.toml >/dev/null
     [ "$(stat -c "%a %G" /etc/raftpool/raftpool.toml)" = "640 raftpool" ]
     [ -s /usr/share/man/man1/raftpool-run.1.gz ]
-    for library in librocksdb-sys LICENSE.leveldb openraft react-dom lucide-react uplot tailwindcss; do
+    for library in librocksdb-sys LICENSE.leveldb tevador openraft react-dom lucide-react uplot tailwindcss; do
       grep -q "$library" /usr/share/doc/raftpool/copyright
     done
     grep -q "^ExecStart=/usr/bin/raftpool run" /usr/lib/systemd/system/raftpool.service
+    grep -q "^ExecStart=/usr/bin/raftpool hasher" /usr/lib/systemd/system/raftpool-hasher@.service
+    [ -s /usr/lib/systemd/system/raftpool-hasher.socket ]
     echo "# edited" >>/etc/raftpool/raftpool.toml
     mkdir -p /var/lib/raftpool/data
     install_it

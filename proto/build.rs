@@ -18,6 +18,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .boxed(".raftpool.command.v1.Settings.incentives")
         .boxed(".raftpool.command.v1.ChangeSettings.replaces")
         .boxed(".raftpool.ledger.v1.Miner.open_fees")
+        .boxed(".raftpool.command.v1.AddCoin.settings")
         // One answer at a time is in memory.
         .enum_attribute(
             ".raftpool.node.v1.NodeResponse.response",

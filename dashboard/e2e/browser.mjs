@@ -5,8 +5,6 @@ import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
 const executablePath = process.env.RAFTPOOL_CHROMIUM ?? "/usr/bin/chromium";
-/** A build of the pages that takes the place of the one in the program. */
-const otherPages = process.env.RAFTPOOL_PAGES;
 export const shots = join(dirname(fileURLToPath(import.meta.url)), "shots");
 mkdirSync(shots, { recursive: true });
 
@@ -61,7 +59,6 @@ export async function openPage(
     locale,
     reducedMotion: "reduce",
   });
-  if (otherPages) await serveOtherPages(context);
   const page = await context.newPage();
   const complaints = [];
   page.on("console", (message) => {
@@ -70,22 +67,6 @@ export async function openPage(
   page.on("pageerror", (error) => complaints.push(error.message));
   await page.addInitScript(observe);
   return { page, complaints, close: () => context.close() };
-}
-
-async function serveOtherPages(context) {
-  const isOfPages = ({ pathname }) => !/^\/(api|admin)\//.test(pathname);
-  await context.route(isOfPages, async (route) => {
-    const { pathname } = new URL(route.request().url());
-    if (pathname.startsWith("/assets/")) return route.fulfill({ path: join(otherPages, pathname) });
-    if (!route.request().isNavigationRequest()) return route.fallback();
-    const answer = await route.fetch({ maxRedirects: 0, maxRetries: 2 });
-    if (!answer.ok()) return route.fallback();
-    const policy = "content-security-policy";
-    return route.fulfill({
-      headers: { [policy]: answer.headers()[policy] },
-      path: join(otherPages, "index.html"),
-    });
-  });
 }
 
 /** Until nothing on the page waits for data any more. */

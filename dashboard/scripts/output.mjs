@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const readJson = (file) => JSON.parse(readFileSync(file, "utf8"));
 
-export const dist = process.env.RAFTPOOL_PAGES ?? join(root, "dist");
+export const dist = join(root, "dist");
 export const LANGUAGES = Object.keys(readJson(join(root, "src/lib/languages.json")));
 
 export const manifestName = (language) => `manifest-${language}.json`;

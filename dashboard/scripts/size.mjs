@@ -1,7 +1,7 @@
 // Prints what a first visit loads, and fails above the budget: a page that is slow to open on a
 // phone is not looked at. A first visit is the entry and the page it opens, whichever is largest,
 // with all that they import; what is loaded only when wanted (the plotting) is counted apart.
-// The budget applies to every language.
+// The budget applies to every language, and to the coin with the largest index.
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -30,12 +30,15 @@ function pagesOf(language) {
   /** A page of a feature is loaded with the frames that the feature puts around its pages. */
   const framesOf = (page) =>
     keys.filter((key) => key.endsWith("-frame.tsx") && page.startsWith(`${dirname(key)}/`));
+  const largest = (parts) =>
+    ["", ...keys.filter((key) => /^src\/coins\/[^/]+\/index\.ts$/.test(key))]
+      .map((coin) => [...parts, coin].reduce((all, part) => needed(manifest, part, all), new Set()))
+      .sort((a, b) => sum(b, ".js") - sum(a, ".js"))[0];
   return keys
     .filter((key) => /features\/.*page\.tsx$/.test(key))
     .filter((key) => language === "en" || !key.includes("features/panel/"))
     .map((key) => {
-      const files = new Set();
-      for (const part of [entryOf(manifest), ...framesOf(key), key]) needed(manifest, part, files);
+      const files = largest([entryOf(manifest), ...framesOf(key), key]);
       return { key, bytes: sum(files, ".js"), files };
     })
     .sort((a, b) => b.bytes - a.bytes);

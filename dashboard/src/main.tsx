@@ -4,12 +4,14 @@ import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { noteInvitation } from "./api/invitation";
 import { LiveProvider } from "./app/live-provider";
+import { openCoin } from "./app/open-coin";
 import { isOfPanel } from "./app/pages";
 import { makeQueryClient } from "./app/query-client";
 import { makeRouter } from "./app/router";
 import { surviveTranslation } from "./app/translated";
 import { language } from "./lib/messages";
 import { preloadScripts } from "./lib/preload";
+import { Failed } from "./ui/panel";
 import "./app/styles.css";
 
 /** The browser is also idle while the first page waits for its data, which must not be delayed. */
@@ -18,21 +20,35 @@ const PRELOAD_AFTER_MS = 2_000;
 document.documentElement.lang = language.tag;
 noteInvitation(location.search);
 const queryClient = makeQueryClient();
-const router = makeRouter(queryClient);
-const root = document.getElementById("root");
-if (root) {
+const container = document.getElementById("root");
+if (container) {
   surviveTranslation(document.body);
-  createRoot(root).render(
-    <StrictMode>
-      <QueryClientProvider client={queryClient}>
-        <LiveProvider>
-          <RouterProvider router={router} />
-        </LiveProvider>
-      </QueryClientProvider>
-    </StrictMode>,
-  );
-}
-if (!isOfPanel(location.pathname)) {
-  // The browser tests wait for the mark.
-  setTimeout(() => preloadScripts().then(() => performance.mark("preloaded")), PRELOAD_AFTER_MS);
+  const root = createRoot(container);
+  openCoin(queryClient)
+    .then(
+      (basepath) =>
+        root.render(
+          <StrictMode>
+            <QueryClientProvider client={queryClient}>
+              <LiveProvider>
+                <RouterProvider router={makeRouter(queryClient, basepath)} />
+              </LiveProvider>
+            </QueryClientProvider>
+          </StrictMode>,
+        ),
+      (error: Error) =>
+        root.render(
+          <main>
+            <Failed error={error} onRetry={() => location.reload()} />
+          </main>,
+        ),
+    )
+    .then(() => {
+      if (isOfPanel(location.pathname)) return;
+      // The browser tests wait for the mark.
+      setTimeout(
+        () => preloadScripts().then(() => performance.mark("preloaded")),
+        PRELOAD_AFTER_MS,
+      );
+    });
 }

@@ -12,6 +12,7 @@ const sources = import.meta.glob<string>("./**/*.{ts,tsx}", {
 /** What each part may import besides itself; types may come from one step higher where named. */
 const ALLOWED: Record<string, string[]> = {
   lib: [],
+  coins: ["ui", "lib"],
   api: ["lib"],
   ui: ["lib"],
   features: ["ui", "api", "lib"],
@@ -54,6 +55,11 @@ function offences(files: Record<string, string>): string[] {
       const [part = "", feature] = place(from);
       const [target = "", other] = place(to);
       if (to === "" || to.startsWith("/") || !(part in ALLOWED)) return false;
+      if (from === "./lib/coin.ts" && /^coins(\/types|\/current)?$/.test(to)) return false;
+      if (from.startsWith("./lib/messages/") && to === "coins/current") return false;
+      if (target === "coins" && part === "coins") {
+        return place(from).length > 2 && other !== feature && other !== "types";
+      }
       if (target === part) return part === "features" && feature !== other;
       if (ALLOWED[part]?.includes(target)) return false;
       return !(isType && TYPES_ALLOWED[part]?.includes(target));
@@ -71,6 +77,8 @@ test("an import of another feature, or upwards, would be found", () => {
     offences({ "./features/home/a.ts": 'import { x } from "@/features/miner/b";' }),
   ).toHaveLength(1);
   expect(offences({ "./features/home/a.ts": 'import { x } from "../miner/b";' })).toHaveLength(1);
+  expect(offences({ "./ui/a.ts": 'import { x } from "@/coins/xelis/b";' })).toHaveLength(1);
+  expect(offences({ "./coins/b/a.ts": 'import { x } from "../xelis/b";' })).toHaveLength(1);
   expect(offences({ "./lib/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
   expect(offences({ "./ui/a.ts": 'import { x } from "@/api/b";' })).toHaveLength(1);
   expect(offences({ "./ui/a.ts": 'import type { X } from "@/api/b";' })).toHaveLength(0);
@@ -100,6 +108,34 @@ test("accounts and the panel are loaded only where they are opened", () => {
   expect(
     loading(ofAccounts).filter((page) => !ofAccounts.test(page) && !ofPanel.test(page)),
   ).toEqual([]);
+});
+
+test("only a coin's own folder names the coin", () => {
+  const NAMES = { xelis: /xelis|xswd|\bxe[lt]\b|XEL|Xel|_xel\b/, monero: /monero|xmr/i };
+  // Two files name the default coin, and the API's types are generated.
+  const isExempt = (file: string) =>
+    /\.test\.|\/testing\/|\.d\.ts$|^\.\/coins\/(index|current)/.test(file);
+  const naming = Object.entries(NAMES).flatMap(([coin, name]) =>
+    Object.entries(sources)
+      .filter(([file]) => !isExempt(file) && !file.startsWith(`./coins/${coin}/`))
+      .filter(([, text]) => name.test(text))
+      .map(([file]) => `${file} names ${coin}`),
+  );
+  expect(naming).toEqual([]);
+});
+
+test("the entry script has no coin's miners or signing steps", () => {
+  const loaded = [...loadedWith("./main.tsx")];
+  expect(loaded).toContain("./coins/xelis/index.ts");
+  expect(loaded.filter((file) => /^\.\/coins\/.*(miners|signing|setup)/.test(file))).toEqual([]);
+});
+
+test("messages import no code that would keep them all in the entry script", () => {
+  const loaded = [...loadedWith("./lib/messages/all.ts")];
+  expect(loaded.filter((file) => !file.startsWith("./lib/messages/")).sort()).toEqual([
+    "./coins/current.ts",
+    "./lib/translation.ts",
+  ]);
 });
 
 test("what a machine reads is never translated", () => {

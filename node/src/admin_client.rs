@@ -11,16 +11,20 @@ use std::time::Duration;
 use anyhow::Context;
 use raftpool_api::ProblemBody;
 use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
+use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::settings::ALL_SETTINGS;
 use raftpool_api::paths::{self, Get, Post};
+use raftpool_ledger::coin::Coin;
 use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::arguments::OutputFormat;
+use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
 use crate::node::LastStop;
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
 /// The socket decides where a request goes; the host only has to be there.
@@ -35,11 +39,12 @@ const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// Between two questions whether a new node has caught up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A connection to a node's admin socket.
+/// A connection to a node's admin socket, for one coin: the default coin until another is selected.
 pub(crate) struct AdminClient {
     http: reqwest::Client,
     socket: PathBuf,
     config_file: PathBuf,
+    coin: PoolCoin,
 }
 
 /// Why there is no answer.
@@ -120,7 +125,59 @@ impl AdminClient {
             http,
             socket,
             config_file: config_file.into(),
+            coin: PoolCoin::default(),
         })
+    }
+
+    /// The client for the coin that the operator selected.
+    ///
+    /// # Errors
+    /// As [`AdminClient::coins`] and [`CoinOption::select`].
+    pub(crate) async fn select(&self, option: &CoinOption, access: Access) -> anyhow::Result<Self> {
+        let coin = match option.is_default(access) {
+            true => PoolCoin::default(),
+            false => option.select(&self.coins().await?, access)?,
+        };
+        Ok(self.for_coin(coin))
+    }
+
+    /// The client for one of the pool's coins.
+    pub(crate) fn for_coin(&self, coin: PoolCoin) -> Self {
+        Self {
+            http: self.http.clone(),
+            socket: self.socket.clone(),
+            config_file: self.config_file.clone(),
+            coin,
+        }
+    }
+
+    /// The coin that requests are about.
+    pub(crate) fn coin(&self) -> &PoolCoin {
+        &self.coin
+    }
+
+    /// The coins that the node serves, beginning with the default coin.
+    ///
+    /// # Errors
+    /// As [`AdminClient::get`].
+    pub(crate) async fn coins(&self) -> anyhow::Result<Vec<PoolCoin>> {
+        PoolCoin::list(&self.coin_summaries().await?)
+    }
+
+    /// The same, as the API describes them.
+    ///
+    /// # Errors
+    /// As [`AdminClient::get`].
+    pub(crate) async fn coin_summaries(&self) -> anyhow::Result<Vec<CoinSummary>> {
+        let error = match self.get(paths::COINS).await {
+            Ok(list) => return Ok(list.value.coins),
+            Err(error) => error,
+        };
+        match error.downcast_ref::<Missing>() {
+            // A release without coins.
+            Some(Missing::Refused { status: 404, .. }) => Ok(vec![Coin::default().into()]),
+            _ => Err(error),
+        }
     }
 
     /// Asks for something.
@@ -140,7 +197,7 @@ impl AdminClient {
         &self,
         question: Get<T>,
     ) -> anyhow::Result<T> {
-        let request = self.http.get(url(SERVER, &question)?).timeout(SLOW_TIMEOUT);
+        let request = self.http.get(self.url_of(&question)?).timeout(SLOW_TIMEOUT);
         Ok(meaning(question.path(), self.answer(request).await?)?)
     }
 
@@ -149,7 +206,7 @@ impl AdminClient {
     /// # Errors
     /// When the node does not run, refuses, or does not answer.
     pub(crate) async fn get_as_it_comes<T>(&self, question: &Get<T>) -> anyhow::Result<Value> {
-        let request = self.http.get(url(SERVER, question)?);
+        let request = self.http.get(self.url_of(question)?);
         Ok(self.answer(request).await?)
     }
 
@@ -179,7 +236,7 @@ impl AdminClient {
         question: Post<B, T>,
         body: &B,
     ) -> anyhow::Result<T> {
-        let url = format!("{SERVER}{}", question.path());
+        let url = format!("{SERVER}{}", self.coin.path(question.path()));
         let answer = self.answer(self.http.post(url).json(body)).await?;
         meaning(question.path(), answer)
             .context("the node accepted the request, so the change is applied or in progress")
@@ -222,7 +279,7 @@ impl AdminClient {
         question: &Get<T>,
         take: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
     ) -> anyhow::Result<()> {
-        let request = self.http.get(url(SERVER, question)?).timeout(SLOW_TIMEOUT);
+        let request = self.http.get(self.url_of(question)?).timeout(SLOW_TIMEOUT);
         let mut answer = self.send(request).await?;
         let mut waiting = Vec::new();
         while let Some(chunk) = answer.chunk().await.map_err(|error| self.missing(error))? {
@@ -236,6 +293,12 @@ impl AdminClient {
             waiting.drain(..=end);
         }
         Ok(())
+    }
+
+    fn url_of<T>(&self, question: &Get<T>) -> anyhow::Result<Url> {
+        let mut url = url(SERVER, question)?;
+        url.set_path(&self.coin.path(question.path()));
+        Ok(url)
     }
 
     async fn answer(&self, request: RequestBuilder) -> Result<Value, Missing> {

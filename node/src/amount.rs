@@ -1,107 +1,137 @@
-//! Amounts as people read and type them.
+//! Amounts as people type them.
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
+use raftpool_ledger::coin::{CoinParams, Currency};
 
-/// Atomic units are 10^-8 XEL.
-pub(crate) const DECIMALS: usize = 8;
-const UNIT: &str = "xel";
-
-/// An amount in atomic units, in XEL, exactly.
-pub(crate) fn xel(atomic: impl Into<Decimal>) -> String {
-    let Decimal(atomic) = atomic.into();
-    format!("{}.{:08}", atomic / 100_000_000, atomic % 100_000_000)
+/// A whole number of atomic units, or a number of coins with a symbol. The command line is parsed before
+/// the coin is known.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct TypedAmount {
+    text: String,
+    number: TypedNumber,
+    symbol: Option<String>,
 }
 
-/// The same, or a question mark, which is not nothing.
-pub(crate) fn xel_if_known(atomic: Option<Decimal>) -> String {
-    atomic.map_or_else(|| "?".to_owned(), xel)
-}
-
-/// An amount that may be negative, in XEL.
-pub(crate) fn signed_xel(atomic: i128) -> String {
-    let sign = if atomic < 0 { "-" } else { "" };
-    format!("{sign}{}", xel(atomic.unsigned_abs()))
-}
-
-/// An amount that somebody typed, in atomic units: a whole number of them, or one in XEL that says so.
-///
-/// # Errors
-/// When it is none, or could be two.
-pub(crate) fn atomic(typed: &str) -> Result<u64, AmountError> {
-    let text = trimmed(typed);
-    let no_amount = |problem| AmountError::NoAmount(text.to_owned(), problem);
-    let in_xel = without_unit(text);
-    let TypedNumber { whole, fraction } = number(in_xel.unwrap_or(text))?;
-    let digits = match in_xel {
-        None if fraction.is_empty() => whole,
-        None => {
-            return Err(no_amount(
-                "expected a whole number of atomic units, or an amount with its unit, such as 1.5 \
-                 XEL",
-            ));
-        }
-        Some(_) if fraction.len() > DECIMALS => {
-            return Err(no_amount("expected at most 8 decimal places"));
-        }
-        Some(_) => format!("{whole}{fraction:0<DECIMALS$}"),
-    };
-    digits
-        .parse()
-        .map_err(|_| no_amount("the number is too large"))
-}
-
-/// The text before its unit; none if it does not end in one.
-pub(crate) fn without_unit(text: &str) -> Option<&str> {
-    let (number, unit) = text.split_at_checked(text.len().checked_sub(UNIT.len())?)?;
-    unit.eq_ignore_ascii_case(UNIT).then_some(number)
-}
-
-/// Why a text is no amount.
+/// Why a text is not an amount.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AmountError {
-    /// It is no number, or could be two.
+    /// It is not a number, or is ambiguous.
     #[error(transparent)]
     Number(#[from] NumberError),
-    /// It is no amount.
+    /// The text, and its problem.
     #[error("invalid amount `{0}`: {1}")]
-    NoAmount(String, &'static str),
+    NoAmount(String, String),
+}
+
+impl TypedAmount {
+    /// # Errors
+    /// When the text is not an amount in any currency.
+    pub(crate) fn parse(typed: &str) -> Result<Self, AmountError> {
+        let text = trimmed(typed);
+        let (digits, symbol) = match text.find(|character: char| character.is_ascii_alphabetic()) {
+            Some(start) if start > 0 => (&text[..start], Some(text[start..].to_owned())),
+            _ => (text, None),
+        };
+        let amount = Self {
+            text: text.to_owned(),
+            number: number(digits)?,
+            symbol,
+        };
+        if amount.symbol.is_none() && !amount.number.fraction.is_empty() {
+            return Err(amount.invalid(
+                "expected a whole number of atomic units, or an amount with its unit, the coin's \
+                 symbol",
+            ));
+        }
+        Ok(amount)
+    }
+
+    /// The amount in atomic units of `currency`.
+    ///
+    /// # Errors
+    /// When it has another symbol or too many decimals, or is too large.
+    pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
+        let TypedNumber { whole, fraction } = &self.number;
+        let (expected, decimals) = (currency.symbol(), currency.decimals() as usize);
+        let digits = match &self.symbol {
+            None => whole.clone(),
+            Some(symbol) if !symbol.eq_ignore_ascii_case(expected) => {
+                return Err(self.invalid(&format!(
+                    "expected {expected}, the unit of the selected coin; correct the unit or --coin"
+                )));
+            }
+            Some(_) if fraction.len() > decimals => {
+                return Err(self.invalid(&format!("expected at most {decimals} decimal places")));
+            }
+            Some(_) => format!("{whole}{fraction:0<decimals$}"),
+        };
+        digits
+            .parse()
+            .map_err(|_| self.invalid("the number is too large"))
+    }
+
+    fn invalid(&self, problem: &str) -> AmountError {
+        AmountError::NoAmount(self.text.clone(), problem.to_owned())
+    }
+}
+
+/// An amount of the demo's coin, with all decimals and without the symbol.
+pub(crate) fn xel(atomic: impl Into<Decimal>) -> String {
+    let Decimal(atomic) = atomic.into();
+    CoinParams::DEFAULT.currency.amount(atomic).fixed()
+}
+
+/// The same, or a question mark.
+pub(crate) fn xel_if_known(atomic: Option<Decimal>) -> String {
+    atomic.map_or_else(|| "?".to_owned(), xel)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn an_amount_has_all_its_digits() {
-        assert_eq!(xel(150_000_001_u64), "1.50000001");
-        assert_eq!(xel(1_u64), "0.00000001");
-        assert_eq!(xel(u128::MAX).len(), 40);
+    const XEL: Currency = CoinParams::DEFAULT.currency;
+    const XMR: Currency = Currency::new("XMR", 12).expect("a valid symbol");
+
+    fn read(typed: &str, currency: Currency) -> Result<u64, String> {
+        let atomic = TypedAmount::parse(typed).and_then(|amount| amount.atomic(currency));
+        atomic.map_err(|error| error.to_string())
     }
 
     #[test]
-    fn amounts_are_atomic_units_or_say_that_they_are_xel() {
-        let read = |typed: &str| atomic(typed).map_err(|error| error.to_string());
-        for (typed, expected) in [
-            ("150000000", 150_000_000),
-            (" 150,000,000 ", 150_000_000),
-            ("1.5 XEL", 150_000_000),
-            ("1,5xel", 150_000_000),
-            ("0.00000001 Xel", 1),
-            ("1 000 XEL", 100_000_000_000),
+    fn amounts_are_atomic_units_or_have_the_symbol_of_their_coin() {
+        for (typed, currency, expected) in [
+            ("150000000", XEL, 150_000_000),
+            (" 150,000,000 ", XMR, 150_000_000),
+            ("1.5 XEL", XEL, 150_000_000),
+            ("1,5xel", XEL, 150_000_000),
+            ("0.00000001 Xel", XEL, 1),
+            ("1 000 XEL", XEL, 100_000_000_000),
+            ("1.5 xmr", XMR, 1_500_000_000_000),
+            ("0.000000000001XMR", XMR, 1),
         ] {
-            assert_eq!(read(typed), Ok(expected), "{typed}");
+            assert_eq!(read(typed, currency), Ok(expected), "{typed}");
         }
-        for (typed, expected) in [
-            ("1.5", "an amount with its unit"),
-            ("1,000 XEL", "write 1000 or 1.0"),
-            ("1,000", "write 1000 or 1.0"),
-            ("0.000000001 XEL", "8 decimal places"),
-            ("99999999999999999999", "too large"),
-            ("XEL", "invalid number"),
-            ("-1", "invalid number"),
+    }
+
+    #[test]
+    fn an_invalid_amount_is_rejected_with_the_cause() {
+        for (typed, currency, expected) in [
+            ("1.5", XEL, "an amount with its unit"),
+            ("1,000 XEL", XEL, "write 1000 or 1.0"),
+            ("1,000", XEL, "write 1000 or 1.0"),
+            ("0.000000001 XEL", XEL, "8 decimal places"),
+            ("0.0000000000001 XMR", XMR, "12 decimal places"),
+            ("99999999999999999999", XEL, "too large"),
+            ("20000000 XMR", XMR, "too large"),
+            ("2 XEL", XMR, "expected XMR"),
+            ("2 XMR", XEL, "expected XEL"),
+            ("1e5", XEL, "expected XEL"),
+            ("XEL", XEL, "invalid number"),
+            ("-1", XEL, "invalid number"),
         ] {
-            let error = read(typed).unwrap_err();
+            let error = read(typed, currency).unwrap_err();
             assert!(error.contains(expected), "{typed}: {error}");
         }
     }

@@ -7,12 +7,14 @@ mod ban;
 mod block;
 mod branding;
 mod cluster;
+mod coin;
 mod completions;
 mod config;
 mod demo;
 mod devnet;
 mod doctor;
 mod examples;
+mod hasher;
 mod help;
 mod import;
 mod ledger;
@@ -31,9 +33,10 @@ mod token;
 
 use std::process::ExitCode;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
 
+use crate::coin_option::CoinOption;
 use crate::config::{ConfigError, InitError};
 use crate::node::{FoundingError, Interference};
 use crate::output;
@@ -46,7 +49,7 @@ const EXIT_USAGE: u8 = 64;
 /// Says what a node that is started suffers from; asked once it logs.
 pub type Interfere = fn() -> anyhow::Result<Interference>;
 
-/// A highly available mining pool for the XELIS blockchain.
+/// A highly available mining pool for XELIS and other coins.
 ///
 /// To try it, run `raftpool demo`, which needs no other software. To run a pool, create a
 /// configuration file (`raftpool config example > raftpool.toml`), validate it (`raftpool config
@@ -57,6 +60,10 @@ struct Cli {
     /// What to do.
     #[command(subcommand)]
     command: Command,
+    /// Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or to
+    /// xelis
+    #[arg(long, global = true, value_name = "NAME", value_parser = crate::arguments::name)]
+    coin: Option<String>,
 }
 
 /// The commands, in the order of the help.
@@ -71,6 +78,8 @@ enum Command {
     Cluster(cluster::ClusterCommand),
     #[command(subcommand)]
     Node(node::NodeCommand),
+    #[command(subcommand)]
+    Coin(coin::CoinCommand),
     #[command(subcommand)]
     Payout(payout::PayoutCommand),
     #[command(subcommand)]
@@ -100,15 +109,35 @@ enum Command {
     SupportDump(support_dump::SupportArgs),
     #[command(subcommand)]
     Pow(pow::PowCommand),
+    #[command(hide = true)]
+    Hasher(hasher::HasherArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     Man(man::ManArgs),
 }
 
+impl Command {
+    /// Whether `--coin` applies to it.
+    fn is_about_one_coin(&self) -> bool {
+        match self {
+            Self::Payout(_)
+            | Self::Pool(_)
+            | Self::Price(_)
+            | Self::Token(_)
+            | Self::Ban(_)
+            | Self::Block(_)
+            | Self::Import(_)
+            | Self::Ledger(ledger::LedgerCommand::Export(_)) => true,
+            Self::Miner(command) => command.is_about_pool(),
+            _ => false,
+        }
+    }
+}
+
 /// Runs the command that this process was started with, and prints what made it fail.
 pub fn main(interfere: Interfere) -> ExitCode {
     let words = help::in_front(std::env::args_os().collect());
-    let done = execute(&Cli::parse_from(words).command, interfere);
+    let done = execute(&Cli::parse_from(words), interfere);
     let printed = output::finish().context("cannot write to standard output");
     match done.and_then(|code| printed.map(|()| code)) {
         Ok(code) => code,
@@ -119,31 +148,39 @@ pub fn main(interfere: Interfere) -> ExitCode {
     }
 }
 
-fn execute(command: &Command, interfere: Interfere) -> anyhow::Result<ExitCode> {
-    match command {
+fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
+    // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
+    ensure!(
+        cli.coin.is_none() || cli.command.is_about_one_coin(),
+        "--coin does not apply to this command; see `raftpool help coins`"
+    );
+    let option = &CoinOption::or_environment(cli.coin.as_deref());
+    match &cli.command {
         Command::Run(args) => run::execute(args, interfere),
         Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
-        Command::Miner(args) => runtime()?.block_on(miner::execute(args)),
+        Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
         Command::Loadgen(args) => loadgen::execute(args),
         Command::Devnet(args) => runtime()?.block_on(devnet::execute(args)),
         Command::Cluster(args) => runtime()?.block_on(cluster::execute(args)),
         Command::Node(args) => runtime()?.block_on(node::execute(args)),
-        Command::Payout(args) => runtime()?.block_on(payout::execute(args)),
-        Command::Pool(args) => runtime()?.block_on(pool::execute(args)),
-        Command::Price(args) => runtime()?.block_on(price::execute(args)),
+        Command::Coin(args) => runtime()?.block_on(coin::execute(args)),
+        Command::Payout(args) => runtime()?.block_on(payout::execute(args, option)),
+        Command::Pool(args) => runtime()?.block_on(pool::execute(args, option)),
+        Command::Price(args) => runtime()?.block_on(price::execute(args, option)),
         Command::Branding(args) => runtime()?.block_on(branding::execute(args)),
-        Command::Token(args) => runtime()?.block_on(token::execute(args)),
+        Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
         Command::Account(args) => runtime()?.block_on(account::execute(args)),
         Command::Notification(args) => runtime()?.block_on(notice::execute(args)),
-        Command::Ban(args) => runtime()?.block_on(ban::execute(args)),
-        Command::Block(args) => runtime()?.block_on(block::execute(args)),
+        Command::Ban(args) => runtime()?.block_on(ban::execute(args, option)),
+        Command::Block(args) => runtime()?.block_on(block::execute(args, option)),
         Command::Backup(args) => runtime()?.block_on(backup::execute(args)),
         Command::Config(args) => config::execute(args),
-        Command::Ledger(args) => runtime()?.block_on(ledger::execute(args)),
-        Command::Import(args) => runtime()?.block_on(import::execute(args)),
+        Command::Ledger(args) => runtime()?.block_on(ledger::execute(args, option)),
+        Command::Import(args) => runtime()?.block_on(import::execute(args, option)),
         Command::Doctor(args) => runtime()?.block_on(doctor::execute(args)),
         Command::SupportDump(args) => runtime()?.block_on(support_dump::execute(args)),
         Command::Pow(args) => pow::execute(args),
+        Command::Hasher(args) => hasher::execute(args),
         Command::Completions(args) => Ok(completions::execute(args)),
         Command::Help(args) => help::execute(args),
         Command::Man(args) => man::execute(args),
@@ -240,6 +277,23 @@ mod tests {
             let words = line.replace("NODE", "4");
             let parsed = Cli::try_parse_from(words.split(' '));
             assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
+        }
+    }
+
+    #[test]
+    fn the_coin_is_accepted_anywhere_and_applies_only_to_commands_about_one_coin() {
+        for (line, applies) in [
+            ("raftpool --coin xmr payout status c", true),
+            ("raftpool payout --coin xmr status c", true),
+            ("raftpool miner show c address --coin xmr", true),
+            ("raftpool ledger export c --coin xmr", true),
+            ("raftpool ledger verify c --coin xmr", false),
+            ("raftpool backup restore c name --coin xmr", false),
+            ("raftpool miner -o pool:1 -a address --coin xmr", false),
+        ] {
+            let cli = Cli::try_parse_from(line.split(' ')).unwrap();
+            assert_eq!(cli.coin.as_deref(), Some("xmr"), "{line}");
+            assert_eq!(cli.command.is_about_one_coin(), applies, "{line}");
         }
     }
 }

@@ -10,6 +10,8 @@ mod aliases;
 mod api;
 mod backup;
 mod cluster;
+mod coin_defaults;
+mod coins;
 mod dns;
 mod document;
 mod environment;
@@ -31,6 +33,7 @@ mod stratum;
 mod tests;
 mod text;
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
@@ -48,8 +51,10 @@ pub(crate) use api::CERTIFICATE_FILE;
 pub use api::{ApiSection, ApiTlsSection};
 pub use backup::BackupSection;
 pub use cluster::{ClusterSection, StorageSection};
+pub use coins::{CoinConfig, CoinPoolSection, CoinSections};
 pub use dns::DnsSection;
 pub use environment::environment;
+pub(crate) use forms::word;
 pub use health::HealthSection;
 pub use init::{InitError, Membership, NewNode, NewWallet};
 pub use notices::NoticesSection;
@@ -73,8 +78,8 @@ pub struct Config {
     pub raw: RawConfig,
     /// `pool.address`, parsed for `pool.network`.
     pub pool_address: Address,
-    /// The wallet's password, read from its file; `None` without a wallet, or without the secrets.
-    pub wallet_password: Option<String>,
+    /// The wallets' passwords by coin name; empty without the secrets. See [`Config::coin`].
+    wallet_passwords: BTreeMap<String, String>,
 }
 
 /// Why a configuration cannot be used. Each says where, what, and what would be right.
@@ -109,7 +114,7 @@ pub enum ConfigError {
     #[error("{key}: {problem}")]
     Value {
         /// The key, with its section.
-        key: &'static str,
+        key: String,
         /// What is wrong and what would be right.
         problem: String,
     },
@@ -117,8 +122,10 @@ pub enum ConfigError {
     #[error("pool.address")]
     PoolAddress(#[source] AddressError),
     /// The secret file cannot be read.
-    #[error("wallet.password_file: cannot read {}", path.display())]
+    #[error("{key}: cannot read {}", path.display())]
     Secret {
+        /// The key that names the file.
+        key: String,
         /// The file.
         path: PathBuf,
         /// The system's answer.
@@ -127,9 +134,17 @@ pub enum ConfigError {
     },
 }
 
+impl ConfigError {
+    /// An invalid value at a key.
+    pub fn value(key: &str, problem: impl ToString) -> Self {
+        let (key, problem) = (key.to_owned(), problem.to_string());
+        Self::Value { key, problem }
+    }
+}
+
 impl Config {
-    /// Reads, overrides from `environment` and checks the file at `path`, and reads the wallet's
-    /// password.
+    /// Reads, overrides from `environment` and checks the file at `path`, and reads the wallets'
+    /// passwords.
     ///
     /// # Errors
     /// The first problem found, with its place.
@@ -204,7 +219,7 @@ impl Config {
         })?;
         Self::check(path, raw).map_err(|error| {
             let (key, problem) = match &error {
-                ConfigError::Value { key, problem } => (*key, problem.clone()),
+                ConfigError::Value { key, problem } => (key.as_str(), problem.clone()),
                 ConfigError::PoolAddress(problem) => ("pool.address", problem.to_string()),
                 _ => return error,
             };
@@ -228,12 +243,13 @@ impl Config {
         let pool_address =
             Address::parse(typed, raw.pool.network).map_err(ConfigError::PoolAddress)?;
         raw.pool.address = pool_address.to_string();
+        raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
         Ok(Self {
             raw,
             pool_address,
-            wallet_password: None,
+            wallet_passwords: BTreeMap::new(),
         })
     }
 
@@ -247,16 +263,16 @@ impl Config {
         };
         let doubts = addresses.map(no_name);
         doubts
-            .chain(self.doubt_about_password())
+            .chain(self.coins().iter().filter_map(Self::doubt_about_password))
             .chain(self.doubts_about_tls())
             .chain(self.raw.doubts_about_accounts())
             .collect()
     }
 
-    fn doubt_about_password(&self) -> Option<String> {
-        let wallet = self.raw.wallet.as_ref();
-        let (wallet, password) = wallet.zip(self.wallet_password.as_deref())?;
-        let file = wallet.password_file.display();
+    fn doubt_about_password(coin: &CoinConfig) -> Option<String> {
+        let password = coin.wallet_password.as_deref()?;
+        let file = coin.sections.wallet.as_ref()?.password_file.as_ref()?;
+        let (key, file) = (coin.key("wallet.password_file"), file.display());
         let doubt = if password.is_empty() {
             "is empty, so the wallet will deny access and this node cannot send payouts"
         } else if trimmed(password) != password {
@@ -265,7 +281,7 @@ impl Config {
         } else {
             return None;
         };
-        Some(format!("wallet.password_file: {file} {doubt}"))
+        Some(format!("{key}: {file} {doubt}"))
     }
 
     fn doubts_about_tls(&self) -> Vec<String> {
@@ -282,11 +298,13 @@ impl Config {
         faults.into_iter().map(in_words).collect()
     }
 
-    fn with_secrets(self) -> Result<Self, ConfigError> {
-        let wallet = self.raw.wallet.as_ref();
-        Ok(Self {
-            wallet_password: wallet.map(WalletSection::read_password).transpose()?,
-            ..self
-        })
+    fn with_secrets(mut self) -> Result<Self, ConfigError> {
+        for coin in self.raw.coin_configs() {
+            if let Some(password) = coin.read_wallet_password()? {
+                let name = coin.kind.coin().name.clone();
+                self.wallet_passwords.insert(name, password);
+            }
+        }
+        Ok(self)
     }
 }

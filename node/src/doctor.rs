@@ -4,7 +4,6 @@
 //! disk with is removed again, and addresses are listened on for a moment only while no node runs.
 
 mod accounts;
-mod chain;
 mod finding;
 mod host;
 mod names;
@@ -15,7 +14,7 @@ use std::path::Path;
 use crate::admin_client::AdminClient;
 use crate::config::Config;
 
-pub(crate) use finding::{Finding, Severity, listing};
+pub(crate) use finding::{Finding, Severity, chain_of, listing};
 
 /// Looks at everything; the worst comes first.
 ///
@@ -31,7 +30,12 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(node.findings);
     findings.extend(accounts::examine(&config.raw));
     findings.extend(names::examine(config).await);
-    findings.extend(chain::examine(config).await);
+    for coin in config.coins() {
+        for mut finding in coin.kind.examine(&coin).await {
+            finding.subject = coin.key(&finding.subject);
+            findings.push(finding);
+        }
+    }
     // Stable: within one severity they stay in the order in which a node needs them.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)

@@ -3,13 +3,14 @@
 //! This is the only place where the parts meet. Each part gets the cluster as a handle, the
 //! daemons and the wallet as traits, and clock and randomness as values. A node first makes itself
 //! known (the log, the admin socket, the API); it serves miners, and pays, as soon as it is a
-//! member of a cluster whose settings it knows.
+//! member of a cluster whose settings it knows. Each coin starts on its own (`launch.rs`).
 
 mod accounts;
 mod background;
 mod backups;
 mod bans;
 mod cluster_admin;
+mod coin;
 mod drain;
 mod endpoints;
 mod epoch;
@@ -17,7 +18,9 @@ mod facts;
 mod founding;
 mod health_watch;
 mod interference;
+mod issuer;
 mod last_stop;
+mod launch;
 mod metrics;
 mod naming;
 mod payouts;
@@ -27,20 +30,23 @@ mod serving;
 mod site;
 mod timekeeper;
 mod vitals;
-mod xelis;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use futures_util::future::join_all;
 use raftpool_api::panel::{PanelParts, PanelServer};
 use raftpool_api::{
-    AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, HealthParts, HealthServer,
+    AdminCoinParts, AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, CoinParts, HealthParts,
+    HealthServer,
 };
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
 use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinSet;
 
+use crate::coins::GetworkDoor;
 use crate::config::{ClusterSection, Config};
 use crate::https::{Https, Keeper};
 use crate::process::NodeAddresses;
@@ -50,13 +56,15 @@ use background::Background;
 use backups::{BackupClock, Backups};
 use bans::NodeBans;
 use cluster_admin::ClusterAdmin;
+use coin::{NodeCoin, NodeCoins};
 use drain::{DrainMark, DrainTimes, Drainer};
 use facts::Facts;
+use issuer::Issuer;
+use launch::Launcher;
 use naming::Naming;
 use payouts::NodePayouts;
 use report::Reporter;
-use serving::{Serving, Slot};
-use xelis::DaemonServer;
+use serving::Serving;
 
 pub(crate) use accounts::keys::KEY_FAULT;
 pub use founding::FoundingError;
@@ -72,11 +80,11 @@ const LAST_WORD_TIMEOUT: Duration = Duration::from_secs(1);
 /// A running node.
 pub struct Node {
     config: Config,
-    interference: Interference,
     raft: Arc<RaftNode>,
-    registry: prometheus::Registry,
-    serving: Arc<Slot>,
-    cluster_admin: Arc<ClusterAdmin>,
+    coins: NodeCoins,
+    launcher: Launcher,
+    /// The tasks that start the coins other than the default one.
+    starting: Mutex<JoinSet<()>>,
     drainer: Drainer,
     api: ApiServer,
     admin: AdminServer,
@@ -115,14 +123,13 @@ impl Node {
         let mark = DrainMark::default();
         let registry = start_registry(&config, &raft, &mark)?;
         let accounts = NodeAccounts::start(&config.raw, &registry)?;
-        let serving = Arc::new(Slot::default());
-        let live = Facts::start(raft.clone(), serving.clone(), mark.clone());
+        let coins = NodeCoin::all(&config, &raft, &registry)?;
+        let live = Facts::start(&raft, &coins, &mark);
         let public = &config.raw.public;
-        let reporter = Reporter::start(raft.clone(), serving.clone(), mark.clone(), public);
-        let control = ClusterAdmin::start(raft.clone(), reporter.clone());
-        let issuer = Arc::new(xelis::Issuer::new(config.raw.pool.network));
+        let reporter = Reporter::start(raft.clone(), coins.clone(), mark.clone(), public);
+        let control = ClusterAdmin::start(raft.clone(), reporter.clone(), coins.clone());
         let times = drain_times(&config);
-        let drainer = Drainer::new(raft.clone(), serving.clone(), control.clone(), mark, times);
+        let drainer = Drainer::new(raft.clone(), control.clone(), mark.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
         let (backups, backup_clock) = Backups::start(&raft, &config, &registry)?;
         let parts = AdminParts {
@@ -130,15 +137,12 @@ impl Node {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: raft.clone(),
             clock: Arc::new(SystemClock),
-            control: control.clone(),
             drain: drain.clone(),
-            issuer: issuer.clone(),
-            bans: Arc::new(NodeBans(serving.clone())),
-            payouts: Arc::new(NodePayouts(serving.clone())),
+            coins: admin_parts(&control),
         };
         let admin = AdminServer::start(&config.admin_socket(), parts).await;
         let admin = admin.context("cannot open the admin socket")?;
-        let health = start_health(&config, &raft, &live, &registry).await?;
+        let health = start_health(&config, &raft, &live[0], &coins).await?;
         let https = Https::start(&config, &registry, &raft)?;
         control.share_certificate(https.shared.as_ref());
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
@@ -146,28 +150,23 @@ impl Node {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: raft.clone(),
             clock: Arc::new(SystemClock),
-            registry: registry.clone(),
-            live,
-            control: control.clone(),
-            issuer,
-            about: facts::about(&config),
+            coins: api_parts(&control, live),
             site: site::files(),
-            miners: serving.getwork_router().merge(https.router()),
+            miners: getwork_router(coins[0].clone()).merge(https.router()),
             tls: https.tls,
         };
         let api = ApiServer::start(config.raw.api.to_config(), parts).await;
         let api = api.context("cannot start the API")?;
         reporter.set_api_address(api.local_addr());
-        let (controls, seen) = ((control.clone() as _, drain), reporter.seen.clone());
+        let (controls, seen) = ((control.clone(), drain), reporter.seen.clone());
         Ok(Self {
             naming: start_naming(&config, &control, &registry).await?,
             background: Background::start(&config, &raft, &registry, controls, accounts, seen)?,
+            launcher: Launcher::new(&config, raft.clone(), interference, mark),
+            starting: Mutex::default(),
             config,
-            interference,
             raft,
-            registry,
-            serving,
-            cluster_admin: control,
+            coins,
             drainer,
             api,
             admin,
@@ -183,28 +182,31 @@ impl Node {
     /// part in the leader's duties.
     ///
     /// # Errors
-    /// When a part cannot start, or the configuration contradicts the cluster's settings.
+    /// When the default coin cannot start, or its configuration contradicts the cluster's settings.
     pub async fn serve(&self) -> anyhow::Result<()> {
         founding::wait_for_settings(&self.raft, &self.config, now_ms).await?;
-        let parts = serving::Parts {
-            config: &self.config,
-            raft: self.raft.clone(),
-            registry: self.registry.clone(),
-            interference: self.interference.clone(),
-        };
-        let serving = Serving::start(parts).await?;
-        let network = self.config.raw.pool.network;
-        let local = serving.chain.local.clone();
-        self.cluster_admin
-            .lend_daemons(DaemonServer::new(local, network));
-        self.serving.put(serving);
-        Ok(())
+        let mut starting = self.starting.lock().await;
+        for coin in &self.coins[1..] {
+            starting.spawn(self.launcher.clone().start_other(coin.clone()));
+        }
+        drop(starting);
+        self.launcher.start_default(&self.coins[0]).await
+    }
+
+    /// Waits until another coin has opened its mining listeners.
+    pub async fn addresses_changed(&self) {
+        self.launcher.listening.notified().await;
     }
 
     /// Where the node listens; miners' addresses only once it serves them.
     pub fn addresses(&self) -> NodeAddresses {
+        let listeners = |coin: &Arc<NodeCoin>| {
+            Some((coin.name().to_owned(), coin.serving.stratum_addresses()?))
+        };
+        let default = self.coins[0].serving.stratum_addresses();
         NodeAddresses {
-            stratum: self.serving.stratum_addresses(),
+            stratum: default.unwrap_or_default(),
+            coins: self.coins.iter().filter_map(listeners).collect(),
             api: self.api.local_addr(),
             peer: self.raft.peer_address(),
             health: self.health.as_ref().map(HealthServer::local_addr),
@@ -260,6 +262,8 @@ impl Node {
     /// leader hands over first, so that the others need not wait for its silence.
     pub async fn shutdown(self) {
         self.drainer.give_up();
+        let mut starting = self.starting.into_inner();
+        starting.shutdown().await;
         drop(self.naming);
         drop(self.backup_clock);
         drop(self.certificate_keeper);
@@ -269,9 +273,9 @@ impl Node {
             tracing::info!("cannot transfer leadership: no other voter is ready");
         }
         self.api.shutdown().await;
-        if let Some(serving) = self.serving.take() {
-            serving.shutdown().await;
-        }
+        let running = self.coins.iter().filter_map(|coin| coin.serving.take());
+        let stopping: Vec<_> = running.map(Serving::shutdown).collect();
+        join_all(stopping).await;
         if let Some(panel) = self.panel {
             panel.shutdown().await;
         }
@@ -281,6 +285,38 @@ impl Node {
         }
         self.raft.shutdown().await;
     }
+}
+
+fn admin_parts(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinParts> {
+    let parts = |coin: &Arc<NodeCoin>| AdminCoinParts {
+        id: coin.id,
+        control: admin.control(coin),
+        issuer: Arc::new(Issuer(coin.clone())),
+        bans: Arc::new(NodeBans(coin.clone())),
+        payouts: Arc::new(NodePayouts(coin.clone())),
+    };
+    admin.coins.iter().map(parts).collect()
+}
+
+/// `live` is in the order of the coins.
+fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts> {
+    let parts = |(coin, live): (&Arc<NodeCoin>, Arc<Facts>)| CoinParts {
+        id: coin.id,
+        live,
+        control: admin.control(coin),
+        issuer: Arc::new(Issuer(coin.clone())),
+        about: coin.about(),
+        registry: coin.registry.clone(),
+    };
+    admin.coins.iter().zip(live).map(parts).collect()
+}
+
+/// Hands miners that connect to the API's listener to a coin's mining server, once it runs.
+fn getwork_router(coin: Arc<NodeCoin>) -> axum::Router {
+    crate::coins::getwork_router(move || {
+        let serving = &coin.serving;
+        serving.look_mining(|mining| GetworkDoor::of(&mining.stratum))?
+    })
 }
 
 async fn start_panel(
@@ -312,7 +348,7 @@ async fn start_health(
     config: &Config,
     raft: &Arc<RaftNode>,
     live: &Arc<Facts>,
-    registry: &prometheus::Registry,
+    coins: &NodeCoins,
 ) -> anyhow::Result<Option<HealthServer>> {
     let Some(address) = config.raw.health.listen else {
         return Ok(None);
@@ -320,7 +356,7 @@ async fn start_health(
     let parts = HealthParts {
         cluster: raft.clone(),
         live: live.clone(),
-        registry: registry.clone(),
+        registries: Vec::from_iter(coins.iter().map(|it| (it.id, it.registry.clone()))),
     };
     let started = HealthServer::start(address, parts).await;
     Ok(Some(

@@ -1,5 +1,6 @@
 //! Running `raftpool` itself as a child process: for the demo and for tests of whole pools.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,7 @@ use tokio::process::{Child, Command};
 /// Where a node listens, as written to `--addresses-file`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeAddresses {
-    /// For miners; empty while the node waits to become a member of a cluster.
+    /// For the default coin's miners; empty while the node waits to become a member of a cluster.
     pub stratum: Vec<std::net::SocketAddr>,
     /// For the API.
     pub api: std::net::SocketAddr,
@@ -28,6 +29,9 @@ pub struct NodeAddresses {
     /// For operators' browsers; none in a node without a panel.
     #[serde(default)]
     pub panel: Option<std::net::SocketAddr>,
+    /// For miners, by coin name. A coin appears once the node mines it.
+    #[serde(default)]
+    pub coins: BTreeMap<String, Vec<std::net::SocketAddr>>,
 }
 
 /// Where a simulated network listens, as written to `--addresses-file`.

@@ -7,9 +7,10 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BeginAnew, PausePayouts};
-use raftpool_ledger::{COMMAND_VERSION, compose};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
 use raftpool_raft::certified_name;
-use raftpool_store::{Founding, Identity, StoreOptions, stored_identity};
+use raftpool_store::{Founding, Identity, StillBooks, StoreOptions, stored_identity};
 
 use crate::config::Config;
 use crate::system::{now_ms, user_name};
@@ -73,13 +74,69 @@ pub(crate) fn options(directory: &Path, identity: Identity) -> StoreOptions {
     StoreOptions::new(directory, identity, on_fatal)
 }
 
-pub(crate) fn tell_what_comes_next(identity: Identity) {
+/// The first difference between a ledger's networks and addresses and the configured ones.
+pub(crate) fn other_pool(
+    config: &Config,
+    view: &LedgerView<'_>,
+) -> Result<Option<String>, StateError> {
+    for coin in config.coins() {
+        let (id, pool) = (coin.kind.coin().params.id, &coin.sections.pool);
+        if let Some(settings) = view.in_coin(id, |view| view.settings())?
+            && (settings.network != pool.network || settings.pool_address != pool.address)
+        {
+            return Ok(Some(format!(
+                "it is a backup of another pool ({} on {}), but {} is {} on {}",
+                settings.pool_address,
+                settings.network,
+                coin.key("pool.address"),
+                pool.address,
+                pool.network,
+            )));
+        }
+    }
+    Ok(None)
+}
+
+pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
     println!("cluster {}", hex::encode(identity.cluster_id));
-    println!("payouts are paused: start the node, reconcile the ledger with the chain");
-    println!("(`raftpool payout reconcile`), then resume payouts");
+    let coins = coin_names(config);
+    if coins.len() > 1 {
+        println!(
+            "payouts of every coin are paused: start the node, then reconcile and resume each:"
+        );
+        for name in &coins {
+            println!("  raftpool payout reconcile CONFIG --coin {name}");
+        }
+    } else {
+        println!("payouts are paused: start the node, reconcile the ledger with the chain");
+        println!("(`raftpool payout reconcile`), then resume payouts");
+    }
     println!(
         "owner sessions have expired; mining tokens revoked after this state was saved are valid \
          again:"
     );
-    println!("review them with `raftpool token list --restored`");
+    let each = if coins.len() > 1 {
+        " for each --coin"
+    } else {
+        ""
+    };
+    println!("review them with `raftpool token list --restored`{each}");
+}
+
+/// The configured coins, and those that only the recovered ledger has. The recovery is complete by now,
+/// so a failure to read the ledger must not be reported as its failure.
+fn coin_names(config: &Config) -> Vec<String> {
+    let configured = config.coins().into_iter();
+    let mut names: Vec<String> = configured.map(|it| it.kind.coin().name.clone()).collect();
+    let ledger = StillBooks::open(&config.raw.node.data_directory).ok();
+    let stored = ledger.flatten().and_then(|ledger| {
+        let coins = ledger.read(|state| LedgerView::new(state).coins());
+        coins.ok()
+    });
+    for coin in stored.unwrap_or_default() {
+        if !names.contains(&coin.name) {
+            names.push(coin.name);
+        }
+    }
+    names
 }

@@ -1,5 +1,7 @@
 //! Times, errors and the texts of strangers, as people read them.
 
+use std::fmt::Write;
+
 pub(crate) use raftpool_ledger::text::{counted, duration};
 
 /// How long ago a moment was; in whole minutes from one minute on.
@@ -14,6 +16,24 @@ pub(crate) fn ago(time_ms: u64, now_ms: u64) -> String {
 /// Reasons may quote what a wallet or a daemon said, which must not steer the terminal.
 pub(crate) fn plain(text: &str) -> String {
     raftpool_ledger::text::shown(text).into_owned()
+}
+
+/// Rows as lines with aligned columns.
+pub(crate) fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String {
+    let width = |column: usize| {
+        let cells = rows.iter().map(|row| row[column].chars().count());
+        cells.max().unwrap_or(0)
+    };
+    let mut text = String::new();
+    for row in rows {
+        let mut line = String::new();
+        for (column, cell) in row.iter().enumerate() {
+            let _ = write!(line, "{cell:<width$}  ", width = width(column));
+        }
+        text.push_str(line.trim_end());
+        text.push('\n');
+    }
+    text
 }
 
 /// The error and its causes on one line.

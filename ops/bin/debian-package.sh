@@ -46,7 +46,10 @@ lay_out() {
   strip "$tree/usr/bin/raftpool"
   install -D -m 0644 "$temporary/host/etc/raftpool/raftpool.toml" "$share/raftpool/raftpool.toml"
   mkdir -p "$tree/usr/lib/systemd/system"
-  sed 's|/usr/local/bin/|/usr/bin/|' ops/systemd/raftpool.service >"$tree/usr/lib/systemd/system/raftpool.service"
+  local unit
+  for unit in ops/systemd/*; do
+    sed 's|/usr/local/bin/|/usr/bin/|' "$unit" >"$tree/usr/lib/systemd/system/${unit##*/}"
+  done
   put_pages "$program" "$share" zsh/vendor-completions
   find "$share/man" -type f -exec gzip --no-name --best {} +
 }

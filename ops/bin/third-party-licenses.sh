@@ -39,7 +39,7 @@ while IFS='|' read -r name licence; do
   sources=("${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"${name/ v/-}")
   texts=("${sources[0]}"/{LICEN,COPYING,COPYRIGHT,NOTICE}*)
   # The bundled libraries have their own; each is used under the licence that is not the GPL.
-  texts+=("${sources[0]}"/{rocksdb,zstd,liblz4/lib}/LICENSE*)
+  texts+=("${sources[0]}"/{rocksdb,zstd,liblz4/lib,RandomX}/LICENSE*)
   package "$name" "$licence" "${texts[@]}"
 done <<<"$crates"
 while IFS='|' read -r name licence directory; do

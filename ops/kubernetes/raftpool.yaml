@@ -235,6 +235,8 @@ spec:
             preStop:
               exec:
                 command: [raftpool, node, drain, /etc/raftpool/raftpool.toml]
+          # With Monero, the hasher runs in this container and chooses its mode within the limit.
+          # Set the memory request and the limit to 8Gi for fast mode (see docs/capacity.md).
           resources:
             requests: { cpu: "1", memory: 1Gi }
             limits: { memory: 4Gi }

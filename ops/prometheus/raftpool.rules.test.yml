@@ -128,6 +128,53 @@ tests:
               summary: 'node-1:9100 has received no new block template for 5m 0s'
               runbook: ops/runbooks/TemplateStale.md
   - interval: 1m
+    name: one coin fails while the other works
+    input_series:
+      - { series: 'raftpool_start_time_seconds{instance="node-1:9100"}', values: '0x30' }
+      - { series: 'raftpool_template_age_seconds{instance="node-1:9100"}', values: '3x30' }
+      - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '1x30' }
+      - { series: 'raftpool_daemon_healthy{instance="node-1:9100",coin="monero",daemon="d:8080"}', values: '0x30' }
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x30' }
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",coin="monero",daemon="d:8080"}', values: '3000000x30' }
+      - { series: 'raftpool_stratum_workers{instance="node-1:9100"}', values: '7x30' }
+      - { series: 'raftpool_stratum_workers{instance="node-1:9100",coin="monero"}', values: '7x30' }
+      - { series: 'raftpool_shares_accepted_total{instance="node-1:9100"}', values: '0+50x30' }
+      - { series: 'raftpool_shares_accepted_total{instance="node-1:9100",coin="monero"}', values: '500x30' }
+      - { series: 'raftpool_pool_hashrate{instance="node-1:9100"}', values: '9000000x30' }
+      - { series: 'raftpool_pool_hashrate{instance="node-1:9100",coin="monero"}', values: '1000x7 0x23' }
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",kind="insolvent"}', values: '0x30' }
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",kind="insolvent"}', values: '1x30' }
+    alert_rule_test:
+      - { alertname: DaemonsApart, eval_time: 20m, exp_alerts: [] }
+      - alertname: TemplateStale
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', instance: 'node-1:9100', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: node-1:9100 has received no new block template for 20m 0s'
+              runbook: ops/runbooks/TemplateStale.md
+      - alertname: NoSharesAccepted
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: miners are connected but no shares are being accepted'
+              runbook: ops/runbooks/NoSharesAccepted.md
+      - alertname: HashrateDrop
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: the pool hashrate is below half of its six-hour average'
+              runbook: ops/runbooks/HashrateDrop.md
+      - alertname: WalletBelowLiabilities
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: the wallet holds less than the pool owes its miners'
+              runbook: ops/runbooks/WalletBelowLiabilities.md
+  - interval: 1m
     name: the books cannot be read while miners work
     input_series:
       - { series: 'raftpool_stratum_workers{instance="node-1:9100"}', values: '7x30' }
@@ -282,6 +329,18 @@ tests:
             exp_annotations:
               summary: 'node-1:9100 has received no new block template for 1m 30s'
               runbook: ops/runbooks/TemplateStale.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="unsupported_fork"}', values: '1x10' }
+      - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="no_daemon"}', values: '0x10' }
+    alert_rule_test:
+      - alertname: MoneroJobsStopped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', coin: 'monero', reason: 'unsupported_fork', severity: 'page' }
+            exp_annotations:
+              summary: 'node-1:9100 has stopped serving Monero jobs (unsupported_fork)'
+              runbook: ops/runbooks/MoneroJobsStopped.md
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '0x10' }
@@ -747,6 +806,7 @@ tests:
       - { alertname: MixedVersions, eval_time: 2h, exp_alerts: [] }
       - { alertname: DrainedTooLong, eval_time: 2h, exp_alerts: [] }
       - { alertname: TemplateStale, eval_time: 2h, exp_alerts: [] }
+      - { alertname: MoneroJobsStopped, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }

@@ -3,6 +3,8 @@
 # severity: page wakes somebody up, ticket waits for the morning.
 # A sum or a count of nothing is nothing, which no comparison finds: where nothing would be the worst
 # news of all, `or vector(…)` says what it counts as.
+# The series of every coin but the default one have a `coin` label. Rules keep it, so that no alert adds
+# the values of two coins and no coin hides the failure of another.
 groups:
   - name: raftpool-cluster
     rules:
@@ -96,136 +98,143 @@ groups:
   - name: raftpool-mining
     rules:
       - alert: TemplateStale
-        expr: 'raftpool_template_age_seconds > 60 or (time() - raftpool_start_time_seconds > 60 and on (instance) raftpool_daemon_healthy unless on (instance) raftpool_template_age_seconds)'
+        expr: 'raftpool_template_age_seconds > 60 or ((time() - raftpool_start_time_seconds > 60) + on (instance) group_right () (0 * max without (daemon) (raftpool_daemon_healthy)) unless on (instance, coin) raftpool_template_age_seconds)'
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $labels.instance }} has received no new block template for {{ $value | humanizeDuration }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}{{ $labels.instance }} has received no new block template for {{ $value | humanizeDuration }}'
           runbook: ops/runbooks/TemplateStale.md
+      - alert: MoneroJobsStopped
+        expr: 'raftpool_monero_jobs_stopped == 1'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.instance }} has stopped serving Monero jobs ({{ $labels.reason }})'
+          runbook: ops/runbooks/MoneroJobsStopped.md
       - alert: DaemonUnhealthy
         expr: 'raftpool_daemon_healthy == 0'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: ops/runbooks/DaemonUnhealthy.md
       - alert: DaemonsApart
-        expr: 'max by (instance) (raftpool_daemon_height) - min by (instance) (raftpool_daemon_height) > 20'
+        expr: 'max by (coin, instance) (raftpool_daemon_height) - min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'the heights of the daemons of {{ $labels.instance }} differ by {{ $value }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the heights of the daemons of {{ $labels.instance }} differ by {{ $value }}'
           runbook: ops/runbooks/DaemonsApart.md
       - alert: NoSharesAccepted
-        expr: '(max(increase(raftpool_shares_accepted_total[10m])) or vector(0)) == 0 and sum(raftpool_stratum_workers) > 0'
+        expr: 'sum by (coin) (raftpool_stratum_workers) > 0 unless max by (coin) (increase(raftpool_shares_accepted_total[10m])) > 0'
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: 'miners are connected but no shares are being accepted'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}miners are connected but no shares are being accepted'
           runbook: ops/runbooks/NoSharesAccepted.md
       - alert: RejectRateHigh
-        expr: 'sum by (instance) (rate(raftpool_stratum_shares_total{result!="accepted"}[10m])) / sum by (instance) (rate(raftpool_stratum_shares_total[10m])) > 0.05'
+        expr: 'sum by (coin, instance) (rate(raftpool_stratum_shares_total{result!="accepted"}[10m])) / sum by (coin, instance) (rate(raftpool_stratum_shares_total[10m])) > 0.05'
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the shares on {{ $labels.instance }} are rejected'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}{{ $value | humanizePercentage }} of the shares on {{ $labels.instance }} are rejected'
           runbook: ops/runbooks/RejectRateHigh.md
       - alert: VerificationSlow
-        expr: 'histogram_quantile(0.99, sum by (instance, le) (rate(raftpool_stratum_verification_wait_seconds_bucket[5m]))) > 1'
+        expr: 'histogram_quantile(0.99, sum by (coin, instance, le) (rate(raftpool_stratum_verification_wait_seconds_bucket[5m]))) > 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'p99 wait for share verification is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}p99 wait for share verification is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
           runbook: ops/runbooks/VerificationSlow.md
       - alert: HashrateDrop
-        expr: 'max(raftpool_pool_hashrate) < 0.5 * max(avg_over_time(raftpool_pool_hashrate[6h]))'
+        expr: 'max by (coin) (raftpool_pool_hashrate) < 0.5 * max by (coin) (avg_over_time(raftpool_pool_hashrate[6h]))'
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'the pool hashrate is below half of its six-hour average'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the pool hashrate is below half of its six-hour average'
           runbook: ops/runbooks/HashrateDrop.md
       - alert: OrphanRateHigh
-        expr: 'max(delta(raftpool_blocks{status="orphaned"}[1d])) > 3 and max(delta(raftpool_blocks{status="orphaned"}[1d])) > 0.1 * (max(delta(raftpool_blocks{status="settled"}[1d])) + max(delta(raftpool_blocks{status="orphaned"}[1d])))'
+        expr: 'max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 3 and max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 0.1 * (max by (coin) (delta(raftpool_blocks{status="settled"}[1d])) + max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])))'
         labels: { severity: ticket }
         annotations:
-          summary: 'more than 10% of blocks were orphaned in the last day'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}more than 10% of blocks were orphaned in the last day'
           runbook: ops/runbooks/OrphanRateHigh.md
   - name: raftpool-money
     rules:
       - alert: WalletBelowLiabilities
-        expr: 'max(raftpool_payout_alarm{kind="insolvent"}) == 1'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="insolvent"}) == 1'
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: 'the wallet holds less than the pool owes its miners'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet holds less than the pool owes its miners'
           runbook: ops/runbooks/WalletBelowLiabilities.md
       - alert: ForeignSpend
-        expr: 'max by (kind) (raftpool_payout_alarm{kind=~"foreign_spend|abandoned_executed|unexplained_nonce"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|abandoned_executed|unexplained_nonce"}) == 1'
         labels: { severity: page }
         annotations:
-          summary: 'the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
           runbook: ops/runbooks/ForeignSpend.md
       - alert: DaemonsDisagree
-        expr: 'max by (kind) (raftpool_payout_alarm{kind=~"daemons_disagree|daemon_missing|implausible_reward|history_pruned"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"daemons_disagree|daemon_missing|implausible_reward|history_pruned"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'block settlement is waiting for the daemons to agree ({{ $labels.kind }})'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}block settlement is waiting for the daemons to agree ({{ $labels.kind }})'
           runbook: ops/runbooks/DaemonsDisagree.md
       - alert: StrayBlocks
-        expr: 'max(raftpool_payout_alarm{kind=~"stray_blocks|foreign_miner"}) == 1'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind=~"stray_blocks|foreign_miner"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'blocks on the chain do not match the ledger'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
           runbook: ops/runbooks/StrayBlocks.md
       - alert: PayoutStuck
-        expr: 'max(raftpool_payout_alarm{kind="standstill"}) == 1 or max(raftpool_payout_open_age_seconds) > 3600'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or max by (coin) (raftpool_payout_open_age_seconds) > 3600'
         labels: { severity: ticket }
         annotations:
-          summary: 'a payout is stalled'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
           runbook: ops/runbooks/PayoutStuck.md
       - alert: ApprovalWanted
-        expr: 'max(raftpool_payout_alarm{kind="approval_wanted"}) == 1'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="approval_wanted"}) == 1'
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'a payout is waiting for approval'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is waiting for approval'
           runbook: ops/runbooks/ApprovalWanted.md
       - alert: PayoutsPaused
-        expr: 'max(raftpool_payout_paused) == 1'
+        expr: 'max by (coin) (raftpool_payout_paused) == 1'
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: 'payouts have been paused for an hour'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'a payout alarm needs attention ({{ $labels.kind }})'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout alarm needs attention ({{ $labels.kind }})'
           runbook: ops/runbooks/PayoutAlarm.md
       - alert: ReserveLow
-        expr: 'max(raftpool_payout_alarm{kind="reserve_low"}) == 1'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_low"}) == 1'
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: 'the PPS and FPPS reserve is low'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
           runbook: ops/runbooks/ReserveLow.md
       - alert: ReserveExhausted
-        expr: 'max(raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: 'the PPS and FPPS reserve is exhausted'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is exhausted'
           runbook: ops/runbooks/ReserveExhausted.md
       - alert: CreditsOverdue
-        expr: 'avg(raftpool_credits_due) > 0.5'
+        expr: 'avg by (coin) (raftpool_credits_due) > 0.5'
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: 'the daily incentive run is overdue'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the daily incentive run is overdue'
           runbook: ops/runbooks/CreditsOverdue.md
   - name: raftpool-surface
     rules:

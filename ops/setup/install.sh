@@ -81,7 +81,7 @@ protect_configuration() {
 sample_configuration() {
   "$binary" config example |
     sed -E -e 's|^data_directory = .*|data_directory = "/var/lib/raftpool/data"|' \
-      -e 's!^#(password|key|token|secret)_file = "!&/run/credentials/raftpool.service/!'
+      -e 's!^#(password|daemon_password|key|token|secret)_file = "!&/run/credentials/raftpool.service/!'
 }
 
 temporary=$(mktemp -d)
@@ -92,7 +92,9 @@ sample_configuration >"$temporary/raftpool.toml"
 make_user
 make_folders
 put 0755 "$binary" /usr/local/bin/raftpool
-put 0644 "$here/systemd/raftpool.service" /etc/systemd/system/raftpool.service
+for unit in "$here"/systemd/*; do
+  put 0644 "$unit" "/etc/systemd/system/${unit##*/}"
+done
 put_once 0640 "$temporary/raftpool.toml" /etc/raftpool/raftpool.toml
 protect_configuration
 # systemd wants the file to be there, also for a node without a wallet.

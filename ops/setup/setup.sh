@@ -19,6 +19,8 @@ check_rust() {
 check_native_tools() {
   local missing=()
   command -v c++ >/dev/null || missing+=(g++)
+  # RandomX is built with CMake.
+  command -v cmake >/dev/null || missing+=(cmake)
   # RocksDB's bindings are generated with libclang; it also needs clang's own headers.
   if [ -z "${LIBCLANG_PATH:-}" ] && ! compgen -G '/usr/lib/llvm-*/lib/libclang*.so*' >/dev/null &&
     ! ldconfig -p 2>/dev/null | grep -q 'libclang[-.0-9]*\.so'; then

@@ -21,6 +21,8 @@ command -v curl >/dev/null || missing+=(curl)
 command -v pebble >/dev/null || missing+=(pebble)
 # Takes, refuses and drops the pool's mail.
 /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || missing+=(python3-aiosmtpd)
+# The real Monero daemon and wallet, on a private chain.
+command -v monerod >/dev/null && command -v monero-wallet-rpc >/dev/null || missing+=(monero)
 # Makes hosts of their own for the drill.
 [ -x /usr/sbin/ip ] || missing+=(iproute2)
 # Run the Compose file and the Kubernetes manifest as processes.

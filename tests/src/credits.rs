@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::{Result, ensure};
-use raftpool_chain::{Address, DaemonSet, Network};
+use raftpool_chain::{Address, DaemonSet, Network, PeersNeeded};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -20,6 +20,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use raftpool_payout::PayoutParts;
+use raftpool_xelis_payout::XelisPayouts;
 
 use crate::processes::MINERS;
 
@@ -191,11 +192,15 @@ impl Writer {
         Ok(PayoutParts {
             cluster: self.cluster.clone(),
             clock: self.clone(),
-            daemons: DaemonSet::start(Vec::new(), Network::Devnet),
-            wallet: None,
-            peer_wallets: Arc::new(Vec::new),
-            pool_address: Address::parse(MINERS[0], Network::Devnet)?,
-            network: Network::Devnet,
+            coin: XelisPayouts {
+                daemons: DaemonSet::start(Vec::new(), Network::Devnet),
+                wallet: None,
+                peer_wallets: Arc::new(Vec::new),
+                pool_address: Address::parse(MINERS[0], Network::Devnet)?,
+                network: Network::Devnet,
+                peers_needed: PeersNeeded::Never,
+            }
+            .into_coin(),
             registry: Default::default(),
             step_hook: None,
         })

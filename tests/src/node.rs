@@ -26,6 +26,8 @@ pub struct NodeProcess {
     namespace: Option<String>,
     /// What it runs; nothing for the program that belongs to the test.
     program: Option<PathBuf>,
+    /// The coin whose API and mining ports are meant; `None` for the default coin.
+    coin: Option<String>,
     process: Mutex<Option<Process>>,
     http: reqwest::Client,
 }
@@ -43,9 +45,20 @@ impl NodeProcess {
             environment,
             namespace: None,
             program: None,
+            coin: None,
             process: Mutex::default(),
             http: reqwest::Client::builder().timeout(API_TIMEOUT).build()?,
         })
+    }
+
+    /// The same node as another coin's miners and visitors see it. It cannot start or stop the process.
+    ///
+    /// # Errors
+    /// When there can be no HTTP client.
+    pub fn of_coin(&self, coin: &str) -> Result<Self> {
+        let mut view = Self::new(&self.name, &self.directory, Vec::new())?;
+        view.coin = Some(coin.to_owned());
+        Ok(view)
     }
 
     /// The same node, on a host of its own.
@@ -243,7 +256,12 @@ impl NodeProcess {
 
     /// Where miners connect; `None` while it does not serve them.
     pub fn stratum(&self) -> Option<SocketAddr> {
-        self.addresses()?.stratum.first().copied()
+        let addresses = self.addresses()?;
+        let listeners = match &self.coin {
+            Some(coin) => addresses.coins.get(coin)?,
+            None => &addresses.stratum,
+        };
+        listeners.first().copied()
     }
 
     /// The answer of the API to `GET path`.
@@ -260,6 +278,10 @@ impl NodeProcess {
     /// # Errors
     /// When there is no answer, or it is neither a success nor "not found".
     pub async fn api_if_found(&self, path: &str) -> Result<Option<Value>> {
+        let path = match &self.coin {
+            Some(coin) => raftpool_api::paths::for_coin(path, coin),
+            None => path.to_owned(),
+        };
         let api = self.addresses().context("the node does not run")?.api;
         let answer = self.http.get(format!("http://{api}{path}")).send().await?;
         if answer.status() == StatusCode::NOT_FOUND {

@@ -7,6 +7,7 @@ mod clock;
 mod crash;
 mod faults;
 mod sabotaged;
+mod simcoin;
 
 use std::env::VarError;
 use std::path::PathBuf;
@@ -21,6 +22,7 @@ pub use clock::{CLOCK_FILE_VARIABLE, shift_clock, write_clock_file};
 use crash::{CRASH_FILE_VARIABLE, CRASH_VARIABLE, crash_hook};
 use faults::Faults;
 use sabotaged::{Sabotage, Sabotaged};
+pub use simcoin::{SIMCOIN, register_simcoin};
 
 /// Names a file whose lines say how the disk fails at present.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";

@@ -16,12 +16,55 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-pow", &[]),
     ("raftpool-chain", &["raftpool-pow"]),
-    ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
     (
-        "raftpool-stratum",
-        &["raftpool-ledger", "raftpool-chain", "raftpool-pow"],
+        "raftpool-monero-chain",
+        &["raftpool-coin", "raftpool-ledger"],
     ),
-    ("raftpool-payout", &["raftpool-ledger", "raftpool-chain"]),
+    ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
+    ("raftpool-coin", &["raftpool-ledger"]),
+    ("raftpool-stratum", &["raftpool-ledger", "raftpool-coin"]),
+    (
+        "raftpool-xelis-mining",
+        &[
+            "raftpool-ledger",
+            "raftpool-coin",
+            "raftpool-stratum",
+            "raftpool-chain",
+            "raftpool-pow",
+        ],
+    ),
+    ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
+    (
+        "raftpool-xelis-payout",
+        // The payout service only for its tests.
+        &[
+            "raftpool-ledger",
+            "raftpool-coin",
+            "raftpool-chain",
+            "raftpool-payout",
+        ],
+    ),
+    (
+        "raftpool-monero-payout",
+        // The payout service only for its tests.
+        &[
+            "raftpool-ledger",
+            "raftpool-coin",
+            "raftpool-monero-chain",
+            "raftpool-payout",
+        ],
+    ),
+    ("raftpool-randomx", &[]),
+    (
+        "raftpool-monero-mining",
+        &[
+            "raftpool-ledger",
+            "raftpool-coin",
+            "raftpool-stratum",
+            "raftpool-monero-chain",
+            "raftpool-randomx",
+        ],
+    ),
     ("raftpool-secrets", &[]),
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
@@ -37,9 +80,12 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
         &["tokio", "rocksdb", "librocksdb-sys", "openraft"],
     ),
     ("raftpool-stratum", &["rocksdb", "openraft"]),
+    ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
+    ("raftpool-monero-mining", &["rocksdb", "openraft"]),
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
     ("raftpool-pow", &["tokio"]),
+    ("raftpool-randomx", &["tokio"]),
 ];
 
 fn root() -> PathBuf {
@@ -154,6 +200,19 @@ fn only_the_store_links_rocksdb() {
             "{}",
             package.name
         );
+    }
+}
+
+/// RandomX's CMake option `ARCH=native` would tie a release to the CPU of the build host.
+#[test]
+fn randomx_is_not_built_for_the_cpu_of_the_build_host() {
+    let metadata = metadata();
+    let mut packages = metadata.packages.iter();
+    let package = packages.find(|package| package.name.as_str() == "randomx-rs");
+    let manifest = &package.expect("a dependency").manifest_path;
+    let script = std::fs::read_to_string(manifest.with_file_name("build.rs")).expect("a script");
+    for option in ["\"ARCH\"", "-DARCH", "-march"] {
+        assert!(!script.contains(option), "its build script sets {option}");
     }
 }
 

@@ -5,7 +5,7 @@
 //! Tries P1 and P2 (what was answered is booked, and nothing twice) and P7 (a worker goes on with
 //! its difficulty, and coming back counts against nobody).
 
-#[path = "../../node/stratum/tests/emulators/mod.rs"]
+#[path = "../../node/xelis/mining/tests/emulators/mod.rs"]
 #[allow(dead_code)] // One server is asked more than a cluster.
 mod miners;
 

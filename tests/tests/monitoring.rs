@@ -175,6 +175,8 @@ async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result
     let asked: BTreeSet<String> = expressions
         .chain(panels.iter().map(String::as_str))
         .flat_map(|expression| words(expression, "raftpool_"))
+        // This pool has no Monero; the tests of `node/monero/mining` check that metric.
+        .filter(|name| name != "raftpool_monero_jobs_stopped")
         .collect();
     ensure!(asked.len() > 40, "only {asked:?}");
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use raftpool::hasher::{SOCKET_VARIABLE, TUNABLES};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, free_address};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
@@ -34,6 +35,55 @@ fn everything_that_operators_install_is_valid() -> Result<()> {
     ensure!(output.status.success(), "{said}{complained}");
     println!("{said}");
     Ok(())
+}
+
+#[test]
+fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
+    let check = |unit: &str, present: &[&str], absent: &[&str]| -> Result<()> {
+        let text = std::fs::read_to_string(repository().join("ops/systemd").join(unit))?;
+        for directive in present {
+            let is_present = text.lines().any(|line| line == *directive);
+            ensure!(is_present, "{unit} lacks {directive}");
+        }
+        for key in absent {
+            let is_present = text.lines().any(|line| line.starts_with(key));
+            ensure!(!is_present, "{unit} sets {key}");
+        }
+        Ok(())
+    };
+    let socket = "/run/raftpool-hasher.sock";
+    let node = [
+        "MemoryDenyWriteExecute=yes",
+        "Wants=raftpool-hasher.socket",
+        "After=raftpool-hasher.socket",
+        &format!("Environment={SOCKET_VARIABLE}={socket}"),
+    ];
+    // A failed hasher must not stop the node.
+    check("raftpool.service", &node, &["Requires=", "BindsTo="])?;
+    let listener = [
+        "Accept=yes",
+        &format!("ListenStream={socket}"),
+        "SocketUser=raftpool",
+        "SocketMode=0600",
+    ];
+    check("raftpool-hasher.socket", &listener, &[])?;
+    let hasher = [
+        "ExecStart=/usr/local/bin/raftpool hasher",
+        "StandardInput=socket",
+        "StandardOutput=journal",
+        "DynamicUser=yes",
+        "PrivateNetwork=yes",
+        "InaccessiblePaths=-/etc/raftpool -/var/lib/raftpool",
+        "SystemCallFilter=setpriority",
+        &format!("Environment={}={}", TUNABLES.0, TUNABLES.1),
+    ];
+    let forbidden = [
+        "MemoryDenyWriteExecute",
+        "ProcSubset",
+        "LoadCredential",
+        "User=",
+    ];
+    check("raftpool-hasher@.service", &hasher, &forbidden)
 }
 
 /// Lies beside the one that the tests run; `make build` builds it.

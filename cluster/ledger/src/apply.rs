@@ -7,9 +7,10 @@
 use prost::Message;
 use raftpool_proto::ledger as row;
 
+use crate::coin::{CoinId, CoinState};
 use crate::command::Command;
 use crate::command::command::Body;
-use crate::commands::{reason, reason_mut, run};
+use crate::commands::{coin_for, reason, reason_mut, run};
 use crate::draft::Draft;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
@@ -32,6 +33,7 @@ pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Co
         format: COMMAND_FORMAT,
         proposed_at_ms,
         author: author.into(),
+        coin: 0,
         body: Some(body),
     }
 }
@@ -55,7 +57,7 @@ pub fn apply(
 }
 
 /// What came of a command, and what it changes.
-pub(crate) fn advance(
+fn advance(
     state: &dyn StateRead,
     entry: EntryContext,
     command: &Command,
@@ -72,17 +74,27 @@ pub(crate) fn advance(
     head.index = entry.index;
     head.time_ms = head.time_ms.max(command.proposed_at_ms);
 
-    let mut books = Draft::new(state, entry, head.time_ms, &command.author);
-    let done = run(&mut books, body).and_then(|outcome| {
-        books.close_journal()?;
-        Ok(outcome)
+    // A preview through the view of a coin means that coin, as a proposal through its handle does.
+    let named = match command.coin {
+        0 => state.coin(),
+        number => CoinId::new(number),
+    };
+    let coin = coin_for(body, named);
+    let scoped = (coin != state.coin()).then(|| CoinState::new(state, coin));
+    let base = scoped.as_ref().map_or(state, |scoped| scoped);
+    let done = Draft::new(base, entry, head.time_ms, &command.author).and_then(|mut draft| {
+        let outcome = run(&mut draft, body)?;
+        draft.close()?;
+        Ok((outcome, draft))
     });
     let (outcome, changes) = match done {
-        Ok(outcome) => {
-            invariant::check_totals(books.state())?;
+        Ok((outcome, draft)) => {
             // Only `RewindTime` changes it.
-            head.time_ms = books.time_ms;
-            (outcome, books.into_changes())
+            head.time_ms = draft.time_ms;
+            match &scoped {
+                Some(scoped) => (outcome, scoped.to_base(draft.into_changes())),
+                None => (outcome, draft.into_changes()),
+            }
         }
         Err(Stop::Refused(rejection)) => (Outcome::Rejected(rejection), Changes::new()),
         Err(Stop::Fatal(error)) => return Err(error),

@@ -13,7 +13,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger as row;
 
 use crate::check::check_reason;
-use crate::command::BeginAnew;
+use crate::command::{BeginAnew, PausePayouts};
 use crate::draft::Draft;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{each, text};
@@ -21,7 +21,7 @@ use crate::state::Direction;
 use crate::stop::{ApplyError, Stop};
 use crate::version::known::COMMAND_VERSION;
 use crate::version::raise;
-use crate::{Outcome, key, notices, owners, users};
+use crate::{Outcome, key, notices, owners, payouts, users};
 
 /// When the books began anew as those of another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,20 +47,36 @@ pub(crate) fn begin(books: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcom
         return Err(Stop::Fatal(ApplyError::UnknownVersion { version }));
     }
     check_reason(&command.reason)?;
-    let before = books.get_or_default(&key::head())?;
-    end_sessions(books)?;
     users::begin_anew(books)?;
     notices::outbox::begin_anew(books)?;
     raise(books, version, &command.reason)?;
+    books.in_each_coin(|draft| begin_coin(draft, &command.reason))?;
+    Ok(Outcome::Done)
+}
+
+fn begin_coin(books: &mut Draft<'_>, reason: &str) -> Result<(), Stop> {
+    let before = books.get_or_default(&key::head())?;
+    end_sessions(books)?;
+    // Promise P3. A restore pauses the default coin with a command of its own, but cannot know which
+    // other coins the log will add before it.
+    if !books.coin.id.is_default() {
+        let pause = PausePayouts {
+            paused: true,
+            reason: format!("{reason}; the ledger must be reconciled with the chain"),
+            until_reconciled: true,
+            ..PausePayouts::default()
+        };
+        payouts::pause(books, &pause)?;
+    }
     let beginning = row::Beginning {
         index: books.entry.index,
         time_ms: books.time_ms,
         kept_until_ms: before.time_ms,
         author: books.author.to_owned(),
-        reason: command.reason.clone(),
+        reason: reason.to_owned(),
     };
     books.put(key::beginning(), &beginning);
-    Ok(Outcome::Done)
+    Ok(())
 }
 
 /// Only those of the last hour can be open, so that few records change, however many owners there are.

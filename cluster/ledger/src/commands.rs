@@ -2,6 +2,7 @@
 //! applies it.
 
 use crate::accounts::{funds, opening, pool_fees, reversal};
+use crate::coin::CoinId;
 use crate::command::Settings;
 use crate::command::command::Body;
 use crate::draft::Draft;
@@ -90,6 +91,7 @@ commands! { (books, settings, command)
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
+    AddCoin(reason) "add_coin" 9 => crate::coin::registry::add(books, command);
     SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
@@ -108,10 +110,11 @@ commands! { (books, settings, command)
     PublishNetworkSample "publish_network_sample" 1 => network::publish(books, command);
     SetPrice(reason) "set_price" 8 => price::set(books, command);
 
-    ReservePayout "reserve_payout" 1 => payouts::make_reservation(books, settings, command);
+    ReservePayout "reserve_payout" 1, 9 if payouts::inputs::needs_version_9(command) =>
+        payouts::make_reservation(books, settings, command);
     ApprovePayout(reason) "approve_payout" 1 => payouts::approve(books, command);
     RejectPayout(reason) "reject_payout" 1 => payouts::reject(books, command);
-    SignPayout "sign_payout" 1 => payouts::sign(books, command);
+    SignPayout "sign_payout" 1, 9 if !command.coin_data.is_empty() => payouts::sign(books, command);
     ConfirmPayout "confirm_payout" 1 => payouts::confirm(books, command);
     ReleasePayout(reason) "release_payout" 1, 6 if command.is_manual =>
         payouts::release(books, command);
@@ -119,7 +122,9 @@ commands! { (books, settings, command)
     // An older program would let payouts be resumed without a reconciliation.
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(books, command);
-    ReconcilePayouts(reason) "reconcile_payouts" 2 => payouts::reconcile(books, settings, command);
+    ReconcilePayouts(reason) "reconcile_payouts" 2,
+        9 if command.spend.as_ref().is_some_and(payouts::inputs::is_of_version_9) =>
+        payouts::reconcile(books, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command),
         4 if funds::is_correction(command) => funds::move_funds(books, settings, command);
     ReverseMove(reason) "reverse_move" 4 => reversal::reverse(books, command);
@@ -172,6 +177,24 @@ commands! { (books, settings, command)
 /// The smallest version that a cluster must have finalized so that a command may be proposed.
 pub fn version_needed(body: &Body) -> u32 {
     own_version(body).max(carried(body).map_or(0, own_version))
+}
+
+/// The coin under which a command runs. Commands that concern the whole pool run under the default coin,
+/// which has the pool-wide settings and their audit log, whichever coin they name.
+pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
+    match body {
+        Body::FinalizeVersion(_)
+        | Body::BeginAnew(_)
+        | Body::RewindTime(_)
+        | Body::AddCoin(_)
+        | Body::SetBranding(_)
+        | Body::RegisterUser(_)
+        | Body::CreateUser(_)
+        | Body::ManageUser(_)
+        | Body::ChangeInvitation(_)
+        | Body::AcceptInvitation(_) => CoinId::DEFAULT,
+        _ => named,
+    }
 }
 
 /// The command inside that of an operator.

@@ -2,17 +2,20 @@
 
 use raftpool_proto::ledger::Reference;
 
+use crate::coin::{CoinId, CoinParams, CoinState};
 use crate::journal::Journal;
 use crate::key::{Key, Mark, Range};
 use crate::reader::LedgerView;
 use crate::record::{self, Record};
 use crate::state::{Changes, Overlay};
 use crate::stop::{EntryContext, Stop};
-use crate::{StateError, StateRead};
+use crate::{Rejection, StateError, StateRead, invariant};
 
 /// The books as one command changes them.
 pub(crate) struct Draft<'a> {
     state: Overlay<'a>,
+    /// The coin whose records it changes.
+    pub(crate) coin: CoinParams,
     /// Where the command stands in the log.
     pub(crate) entry: EntryContext,
     /// The ledger's time at this command.
@@ -26,20 +29,61 @@ pub(crate) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
+    /// A draft for the coin that `base` presents; rejected if the pool does not have that coin.
     pub(crate) fn new(
         base: &'a dyn StateRead,
         entry: EntryContext,
         time_ms: u64,
         author: &'a str,
-    ) -> Self {
-        Self {
+    ) -> Result<Self, Stop> {
+        let coin = LedgerView::new(base).coin_params()?;
+        Ok(Self {
             state: Overlay::new(base),
+            coin: coin.ok_or(Rejection::UnknownCoin(base.coin()))?,
             entry,
             time_ms,
             author,
             author_id: 0,
             journal: Journal::default(),
+        })
+    }
+
+    /// Writes the journal and checks the coin's totals.
+    pub(crate) fn close(&mut self) -> Result<(), Stop> {
+        self.close_journal()?;
+        Ok(invariant::check_totals(self.state(), &self.coin)?)
+    }
+
+    /// Works on another coin's records as part of the same command. `work` must not move funds of a
+    /// coin whose journal an enclosing draft has open, because that draft would overwrite the accounts.
+    pub(crate) fn in_coin<T>(
+        &mut self,
+        coin: CoinId,
+        work: impl FnOnce(&mut Draft<'_>) -> Result<T, Stop>,
+    ) -> Result<T, Stop> {
+        if coin == self.coin.id {
+            return work(self);
         }
+        let state = CoinState::new(&self.state, coin);
+        let mut draft = Draft::new(&state, self.entry, self.time_ms, self.author)?;
+        draft.author_id = self.author_id;
+        let result = work(&mut draft)?;
+        draft.close()?;
+        let changes = state.to_base(draft.into_changes());
+        self.state.extend(changes);
+        Ok(result)
+    }
+
+    /// Does the same work on the records of every coin.
+    pub(crate) fn in_each_coin(
+        &mut self,
+        mut work: impl FnMut(&mut Draft<'_>) -> Result<(), Stop>,
+    ) -> Result<(), Stop> {
+        let coins = self.view().coins()?;
+        for coin in coins {
+            self.in_coin(coin.params.id, &mut work)?;
+        }
+        Ok(())
     }
 
     /// The state as this command has changed it so far.

@@ -6,13 +6,11 @@
 use raftpool_proto::ledger as row;
 
 use crate::accounts::is_outer;
+use crate::coin::CoinParams;
 use crate::command::Account;
 use crate::record::load;
 use crate::stop::{ApplyError, EntryContext, Stop};
 use crate::{StateRead, key};
-
-/// The most that can ever exist, in atomic units: 18.4 million XEL.
-pub const MAX_SUPPLY_ATOMIC: u64 = 18_400_000 * 100_000_000;
 
 /// Something that must always hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,14 +50,14 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L5",
-        statement: "the in-flight amount equals the open payout's debits from balances, and the \
-            fee budget equals its debit from the pool's fees",
+        statement: "the in-flight amount equals the open payouts' debits from balances, and the \
+            fee budget equals their debits from the pool's fees",
         fatal: true,
     },
     Invariant {
         id: "L6",
-        statement: "a transaction belongs to one payout, and all variants of a payout use the same \
-            nonce",
+        statement: "a transaction belongs to one payout, all variants of a payout use the same \
+            nonce, and no two open payouts share an input",
         fatal: true,
     },
     Invariant {
@@ -126,9 +124,9 @@ pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), A
 }
 
 /// L1, L2, L5 and L8 as far as totals tell, after a command is applied.
-pub(crate) fn check_totals(state: &dyn StateRead) -> Result<(), ApplyError> {
+pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(), ApplyError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
-    if let Some((id, detail)) = unbalanced(&accounts) {
+    if let Some((id, detail)) = unbalanced(&accounts, coin) {
         return Err(broken(id, detail));
     }
     let payouts = load(state, &key::payout_head())?.unwrap_or_default();
@@ -162,7 +160,10 @@ pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
 }
 
 /// What is wrong with the accounts, when they do not balance, and which invariant says so.
-pub(crate) fn unbalanced(accounts: &row::Accounts) -> Option<(&'static str, String)> {
+pub(crate) fn unbalanced(
+    accounts: &row::Accounts,
+    coin: &CoinParams,
+) -> Option<(&'static str, String)> {
     let sum: i128 = accounts.amounts.values().copied().map(i128::from).sum();
     if sum != 0 {
         return Some(("L1", format!("the sum of all accounts is {sum}")));
@@ -183,7 +184,7 @@ pub(crate) fn unbalanced(accounts: &row::Accounts) -> Option<(&'static str, Stri
     }
     let came_in = [Account::Income, Account::Deposits, Account::Reconciled];
     let came_in: i128 = came_in.map(|outer| -amount(accounts, outer)).iter().sum();
-    (came_in > i128::from(MAX_SUPPLY_ATOMIC)).then(|| {
+    (came_in > i128::from(coin.supply_max_atomic)).then(|| {
         (
             "L2",
             format!("total inflow {came_in} exceeds the maximum supply"),

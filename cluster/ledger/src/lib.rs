@@ -91,6 +91,7 @@ pub use state::{StateError, StateRead};
 pub use stop::{ApplyError, EntryContext};
 pub use users::rejection::UserRejection;
 pub use verify::verify;
+pub use version::known::COINS_VERSION;
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// What the example of a typed key is made of.

@@ -1,7 +1,7 @@
 //! What came of a command: a value, replicated like any other, also when it is a refusal.
 
 use crate::UserRejection;
-use crate::text::xel;
+use crate::coin::{CoinId, Currency};
 
 /// The result of applying one command.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,6 +60,9 @@ pub enum Rejection {
     /// The pool has no settings yet.
     #[error("the pool has no settings yet")]
     NoSettings,
+    /// The command names a coin that the pool does not have.
+    #[error("coin {0} has not been added to this pool")]
+    UnknownCoin(CoinId),
     /// The scheme is not offered.
     #[error("scheme {0} is not offered")]
     SchemeNotOffered(&'static str),
@@ -67,12 +70,14 @@ pub enum Rejection {
     #[error("the reserve that funds {0} is currently exhausted, and PPLNS is not offered")]
     ReserveExhausted(&'static str),
     /// An account does not hold what was to be taken from it.
-    #[error("insufficient funds: {account} holds only {}", xel(*.held_atomic))]
+    #[error("insufficient funds: {account} holds only {}", .currency.amount(*.held_atomic))]
     InsufficientFunds {
         /// The account.
         account: &'static str,
         /// What it holds.
         held_atomic: u64,
+        /// The coin's currency.
+        currency: Currency,
     },
     /// The block is not settled.
     #[error("block {0} is not settled, so there is no reward to distribute")]
@@ -98,12 +103,14 @@ pub enum Rejection {
         expected: u64,
     },
     /// A payee's balance does not cover the debit.
-    #[error("the balance of {address} does not cover {}", xel(*.debit_atomic))]
+    #[error("the balance of {address} does not cover {}", .currency.amount(*.debit_atomic))]
     InsufficientBalance {
         /// The payee.
         address: String,
         /// The debit.
         debit_atomic: u64,
+        /// The coin's currency.
+        currency: Currency,
     },
     /// The proposer was no longer leader when the entry was written.
     #[error("proposed in term {proposed}, but written in term {written}")]
@@ -253,9 +260,9 @@ pub enum Rejection {
     #[error(
         "a payout of {} would exceed the daily limit of {} ({} already used today): wait until \
          midnight UTC, or raise the limit",
-        xel(*.asked_atomic),
-        xel(*.limit_atomic),
-        xel(*.taken_atomic)
+        .currency.amount(*.asked_atomic),
+        .currency.amount(*.limit_atomic),
+        .currency.amount(*.taken_atomic)
     )]
     DailyLimit {
         /// What this payout would take.
@@ -264,6 +271,8 @@ pub enum Rejection {
         taken_atomic: u64,
         /// What they may take.
         limit_atomic: u64,
+        /// The coin's currency.
+        currency: Currency,
     },
     /// The payout waits for an operator.
     #[error("payout {0} is awaiting operator approval")]
@@ -271,14 +280,16 @@ pub enum Rejection {
     /// The pool's fees do not cover its part of the network fee.
     #[error(
         "the pool's fee balance of {} does not cover a fee budget of {}",
-        xel(*.pool_fees_atomic),
-        xel(*.asked_atomic)
+        .currency.amount(*.pool_fees_atomic),
+        .currency.amount(*.asked_atomic)
     )]
     PoolFeesTooLow {
         /// The budget.
         asked_atomic: u64,
         /// What the pool has.
         pool_fees_atomic: u64,
+        /// The coin's currency.
+        currency: Currency,
     },
     /// A finalized version is never lowered.
     #[error("command version {finalized} is finalized and cannot be lowered to {given}")]

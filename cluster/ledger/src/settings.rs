@@ -5,14 +5,13 @@ use raftpool_proto::ledger as row;
 use crate::accounts::pool_fees::check_recipients;
 use crate::audits::audit;
 use crate::check::{check_short_address, invalid};
+use crate::coin::CoinParams;
 use crate::command::{
     ChangeSettings, NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings,
 };
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::names::scheme_name;
 use crate::stop::Stop;
-use crate::text::xel;
 use crate::version::has_security;
 use crate::{Outcome, Rejection, incentives, key};
 
@@ -20,8 +19,6 @@ pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
 
 /// Largest PPLNS window, in thousandths of the expected work of a block.
 pub const WINDOW_MILLI_MAX: u32 = 100_000;
-/// Most payees of a transaction: the chain's own bound.
-pub const PAYEES_MAX: u32 = 255;
 
 /// Highest probability of ruin a reserve can be planned for, in millionths.
 pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
@@ -32,7 +29,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
     let Some(settings) = &command.settings else {
         return Err(invalid("settings", "are missing: provide the complete settings").into());
     };
-    check_settings(settings)?;
+    check_settings(settings, &books.coin)?;
     let present = books.get(&key::settings())?;
     if command.replaces.is_some() && command.replaces.as_deref() != present.as_ref() {
         return Err(Rejection::SettingsChanged.into());
@@ -44,7 +41,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
             &present.pool_address,
             &settings.pool_address,
         )?;
-    } else if has_security(books)? {
+    } else if books.coin.id.is_default() && has_security(books)? {
         let number = books.view().finalized_version()?.version.into();
         books.put(key::created_with(), &row::Reference { number });
     }
@@ -62,7 +59,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
 ///
 /// # Errors
 /// Names the first field that is out of bounds, and the bounds.
-pub fn check_settings(settings: &Settings) -> Result<(), Rejection> {
+pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     if !NETWORKS.contains(&settings.network.as_str()) {
         return Err(invalid(
             "network",
@@ -81,7 +78,7 @@ pub fn check_settings(settings: &Settings) -> Result<(), Rejection> {
             return Err(invalid(field, "must be at most 10000 (100%)"));
         }
     }
-    check_reserve(settings)?;
+    check_reserve(settings, coin)?;
     if !(1..=WINDOW_MILLI_MAX).contains(&settings.pplns_window_milli) {
         return Err(invalid(
             "pplns_window_milli",
@@ -106,19 +103,14 @@ pub fn check_settings(settings: &Settings) -> Result<(), Rejection> {
     if settings.payout_threshold_atomic == 0 {
         return Err(invalid("payout_threshold_atomic", "must be above 0"));
     }
-    if !(1..=PAYEES_MAX).contains(&settings.payout_payees_max) {
-        return Err(invalid("payout_payees_max", "must be 1 to 255"));
+    if !(1..=coin.payees_max).contains(&settings.payout_payees_max) {
+        let problem = format!("must be 1 to {}", coin.payees_max);
+        return Err(invalid("payout_payees_max", problem));
     }
-    if Registration::try_from(settings.registration).is_err() {
-        return Err(invalid("registration", "must be open, closed or approved"));
-    }
-    if SecondFactorRule::try_from(settings.operator_second_factor).is_err() {
-        let problem = "must be auto, required or optional";
-        return Err(invalid("operator_second_factor", problem));
-    }
+    check_pool_wide(settings, coin)?;
     incentives::rules::check(settings)?;
     check_recipients(settings)?;
-    check_payout_rules(settings)
+    check_payout_rules(settings, coin)
 }
 
 /// Whether something is set that programs before version 3 of the commands would lose.
@@ -126,7 +118,27 @@ pub(crate) fn needs_version_3(settings: &Settings) -> bool {
     settings.registration != 0 || settings.payout_two_approvals || settings.incentives.is_some()
 }
 
-fn check_payout_rules(settings: &Settings) -> Result<(), Rejection> {
+fn check_pool_wide(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
+    if Registration::try_from(settings.registration).is_err() {
+        return Err(invalid("registration", "must be open, closed or approved"));
+    }
+    if SecondFactorRule::try_from(settings.operator_second_factor).is_err() {
+        let problem = "must be auto, required or optional";
+        return Err(invalid("operator_second_factor", problem));
+    }
+    for (field, value) in [
+        ("registration", settings.registration),
+        ("operator_second_factor", settings.operator_second_factor),
+    ] {
+        if value != 0 && !coin.id.is_default() {
+            let problem = "applies to the whole pool: set it in the default coin's settings";
+            return Err(invalid(field, problem));
+        }
+    }
+    Ok(())
+}
+
+fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     let (limit, threshold) = (
         settings.payout_daily_limit_atomic,
         settings.payout_threshold_atomic,
@@ -135,7 +147,7 @@ fn check_payout_rules(settings: &Settings) -> Result<(), Rejection> {
         let problem = format!(
             "must be 0 (no limit) or at least the payout threshold of {}: a lower limit would \
              prevent all payouts",
-            xel(threshold)
+            coin.currency.amount(threshold)
         );
         return Err(invalid("payout_daily_limit_atomic", problem));
     }
@@ -150,7 +162,7 @@ pub fn is_fee_borne_by_pool(settings: &Settings) -> bool {
     settings.network_fee_payer() == NetworkFeePayer::Pool
 }
 
-fn check_reserve(settings: &Settings) -> Result<(), Rejection> {
+fn check_reserve(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     let is_needed = settings.pps_offered || settings.fpps_offered;
     if is_needed && !(1..=RUIN_PER_MILLION_MAX).contains(&settings.reserve_ruin_per_million) {
         return Err(invalid(
@@ -158,7 +170,7 @@ fn check_reserve(settings: &Settings) -> Result<(), Rejection> {
             "must be 1 to 500000 (1000 equals 0.1%) when pps or fpps is offered",
         ));
     }
-    if settings.reserve_floor_atomic > MAX_SUPPLY_ATOMIC {
+    if settings.reserve_floor_atomic > coin.supply_max_atomic {
         return Err(invalid(
             "reserve_floor_atomic",
             "must not exceed the maximum supply",

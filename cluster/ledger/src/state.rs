@@ -4,6 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use crate::coin::CoinId;
+
 /// Reading the state failed below the ledger; the process must stop rather than guess.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
@@ -35,6 +37,10 @@ pub type Visit<'v> = &'v mut (dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v);
 
 /// A consistent view of the state.
 pub trait StateRead {
+    /// The coin whose records it presents. A stored state presents the default coin, and a wrapper that of
+    /// its base.
+    fn coin(&self) -> CoinId;
+
     /// The value under `key`.
     ///
     /// # Errors
@@ -104,6 +110,10 @@ impl<'a> Overlay<'a> {
 }
 
 impl StateRead for Overlay<'_> {
+    fn coin(&self) -> CoinId {
+        self.base.coin()
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         match self.changes.get(key) {
             Some(change) => Ok(change.as_deref().map(Cow::Borrowed)),
@@ -195,6 +205,10 @@ impl MemoryState {
 }
 
 impl StateRead for MemoryState {
+    fn coin(&self) -> CoinId {
+        CoinId::DEFAULT
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         Ok(self.pairs.get(key).map(Cow::from))
     }

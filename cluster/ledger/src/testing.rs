@@ -4,6 +4,7 @@
 //! It applies real commands with the real ledger, at once and on one thread. Faults are switched
 //! on by the test. Running a proposal inside a query would wait for itself forever.
 
+mod coins;
 mod samples;
 mod spoil;
 mod users;
@@ -18,6 +19,7 @@ use crate::cluster::{
     BoxFuture, BoxStream, Cluster, ClusterEvent, Committed, Leadership, ProposeError, Query,
     ReadError,
 };
+use crate::coin::CoinId;
 use crate::command::command::Body;
 use crate::command::{BatchId, Command, CreditShares};
 use crate::state::{MemoryState, Overlay};
@@ -25,6 +27,7 @@ use crate::stop::EntryContext;
 
 pub use crate::commands::COMMAND_NAMES;
 pub use crate::key::RECORD_KINDS;
+pub use coins::*;
 pub use samples::*;
 pub use spoil::{spoil, spoil_miner};
 pub use users::*;
@@ -58,7 +61,7 @@ struct Inner {
     read_fault: Option<String>,
     proposals: Vec<Command>,
     /// What came of batches when they were applied first.
-    credited: Vec<(BatchId, Outcome)>,
+    credited: Vec<((CoinId, BatchId), Outcome)>,
     stopped: Option<String>,
 }
 
@@ -213,12 +216,13 @@ impl Inner {
         else {
             return outcome;
         };
+        let batch = (CoinId::new(command.coin), *batch);
         if outcome == Outcome::AlreadyCredited {
-            let first = self.credited.iter().find(|(known, _)| known == batch);
+            let first = self.credited.iter().find(|(known, _)| *known == batch);
             return first.map_or(outcome, |(_, first)| first.clone());
         }
         if let Outcome::SharesCredited { .. } = outcome {
-            self.credited.push((*batch, outcome.clone()));
+            self.credited.push((batch, outcome.clone()));
         }
         outcome
     }

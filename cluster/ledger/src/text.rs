@@ -87,13 +87,6 @@ pub fn shown(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown.collect())
 }
 
-/// An amount of atomic units for messages, exact and without trailing zeros: "0.4343 XEL".
-pub fn xel(atomic: impl Into<u128>) -> String {
-    let atomic = atomic.into();
-    let exact = format!("{}.{:08}", atomic / 100_000_000, atomic % 100_000_000);
-    format!("{} XEL", exact.trim_end_matches('0').trim_end_matches('.'))
-}
-
 /// A number with a noun whose plural ends in "s": "1 payee", "2 payees".
 pub fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
@@ -173,14 +166,6 @@ mod tests {
             assert_eq!(shown(text), seen, "{text:?}");
             assert!(is_plain(&shown(text)));
         }
-    }
-
-    #[test]
-    fn amounts_are_exact_and_have_no_trailing_zeros() {
-        assert_eq!(xel(0_u64), "0 XEL");
-        assert_eq!(xel(1_u64), "0.00000001 XEL");
-        assert_eq!(xel(43_430_000_u64), "0.4343 XEL");
-        assert_eq!(xel(10_000_000_000_u64), "100 XEL");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //!
 //! Reads the whole state once; the memory it takes grows with the number of miners and users.
 
+use crate::coin::{CoinParams, CoinState};
 use crate::invariant::unbalanced;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
@@ -10,18 +11,39 @@ use crate::{
     notices, payouts, series, strays, terms, tokens, users, version, window,
 };
 
-/// Checks every invariant over the whole state; an empty list means that all hold.
+/// Checks every invariant over the whole state, whichever coin it presents; an empty list means that all
+/// hold. A violation in a coin other than the default one begins with that coin's name.
 ///
 /// # Errors
 /// When the state cannot be read.
 pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
+    let mut violations = Vec::new();
+    for coin in LedgerView::new(state).coins()? {
+        let id = coin.params.id;
+        for mut violation in verify_coin(&CoinState::new(state, id), &coin.params)? {
+            if !id.is_default() {
+                violation.detail = format!("{}: {}", coin.name, violation.detail);
+            }
+            violations.push(violation);
+        }
+    }
+    let mut scan = Scan { state, violations };
+    incentives::verify::check_codes(&mut scan)?;
+    users::verify::check(&mut scan)?;
+    groups::verify::check(&mut scan)?;
+    notices::verify::check(&mut scan)?;
+    version::verify::check(&mut scan)?;
+    Ok(scan.violations)
+}
+
+fn verify_coin(state: &dyn StateRead, coin: &CoinParams) -> Result<Vec<Violation>, StateError> {
     let mut scan = Scan {
         state,
         violations: Vec::new(),
     };
     let accounts = scan.load(key::accounts())?;
     let totals = scan.load(key::totals())?;
-    if let Some((id, detail)) = unbalanced(&accounts) {
+    if let Some((id, detail)) = unbalanced(&accounts, coin) {
         scan.report(id, detail);
     }
     miners::verify::check(&mut scan, &accounts, &totals)?;
@@ -36,10 +58,6 @@ pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     incentives::verify::check(&mut scan, &accounts)?;
     network::verify::check(&mut scan)?;
     strays::verify::check(&mut scan)?;
-    users::verify::check(&mut scan)?;
-    groups::verify::check(&mut scan)?;
-    notices::verify::check(&mut scan)?;
-    version::verify::check(&mut scan)?;
     Ok(scan.violations)
 }
 

@@ -1,8 +1,9 @@
 //! What the chain says: samples against an independent reckoning, and the bounds of both tables.
 
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, PublishNetworkSample, ReportBlock};
-use raftpool_ledger::network::{NETWORK_BLOCKS_KEPT, NETWORK_SAMPLES_KEPT, SAMPLE_BLOCKS_MAX};
+use raftpool_ledger::network::{NETWORK_SAMPLES_KEPT, SAMPLE_BLOCKS_MAX};
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::testing::{change_settings, sample_settings};
@@ -84,7 +85,8 @@ fn next(seed: &mut u64) -> u64 {
 /// lowest and the highest tenth one by one, divide.
 fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
     let mut kept: Vec<(u64, u64)> = published.to_vec();
-    while kept.iter().map(|(blocks, _)| blocks).sum::<u64>() > NETWORK_BLOCKS_KEPT
+    while kept.iter().map(|(blocks, _)| blocks).sum::<u64>()
+        > CoinParams::DEFAULT.network_blocks_kept
         || kept.len() as u64 > NETWORK_SAMPLES_KEPT
     {
         kept.remove(0);

@@ -47,7 +47,7 @@ fn unhex(text: &str) -> Vec<u8> {
 }
 
 /// The recorded commands, a line each.
-fn recorded() -> Vec<Command> {
+pub fn recorded() -> Vec<Command> {
     let text = std::fs::read_to_string(path("log.txt")).unwrap();
     let command = |line| Command::decode(unhex(line).as_slice()).unwrap();
     text.lines().map(command).collect()

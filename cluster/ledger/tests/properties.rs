@@ -127,6 +127,7 @@ fn random_stories_reach_every_outcome() {
         "rewind_time",
         "set_price",
         "set_branding",
+        "add_coin",
         "import_balances",
         "impose_ban",
         "lift_broad_ban",

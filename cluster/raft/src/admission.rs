@@ -1,22 +1,25 @@
 //! How much may be in flight, and what became of it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use parking_lot::Mutex;
 use raftpool_ledger::cluster::{Committed, ProposeError};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use raftpool_ledger::coin::CoinId;
 
 use crate::config::RaftNodeConfig;
 use crate::leader::ChangeError;
 use crate::status::ProposalCounts;
 
-/// Semaphores count in `u32`; bytes are counted in units of this size.
+/// Bytes are counted in units of this size, which covers the overhead of a small proposal.
 const BYTES_UNIT: usize = 1 << 10;
 
 /// Bounds what is in flight: openraft's own queues are bounded in messages, not in bytes.
+///
+/// The limits apply to each coin separately, so that one coin's load cannot lock another out.
 pub(crate) struct Admission {
-    commands: Arc<Semaphore>,
-    units: Arc<Semaphore>,
+    loads: Loads,
     commands_max: usize,
     units_max: usize,
     committed: AtomicU64,
@@ -27,19 +30,37 @@ pub(crate) struct Admission {
 
 /// Room for one proposal, given back when dropped.
 pub(crate) struct Permit {
-    _command: OwnedSemaphorePermit,
-    _units: OwnedSemaphorePermit,
+    loads: Loads,
+    coin: CoinId,
+    units: usize,
+}
+
+/// The coins that have proposals in flight.
+type Loads = Arc<Mutex<BTreeMap<CoinId, Load>>>;
+
+#[derive(Default)]
+struct Load {
+    commands: usize,
+    units: usize,
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut loads = self.loads.lock();
+        if let Some(load) = loads.get_mut(&self.coin) {
+            load.commands -= 1;
+            load.units -= self.units;
+        }
+        loads.retain(|_, load| load.commands > 0);
+    }
 }
 
 impl Admission {
     pub(crate) fn new(config: &RaftNodeConfig) -> Self {
-        let commands_max = config.in_flight_max.clamp(1, Semaphore::MAX_PERMITS);
-        let units_max = units_of(config.in_flight_bytes_max).min(u32::MAX as usize);
         Self {
-            commands: Arc::new(Semaphore::new(commands_max)),
-            units: Arc::new(Semaphore::new(units_max)),
-            commands_max,
-            units_max,
+            loads: Loads::default(),
+            commands_max: config.in_flight_max.max(1),
+            units_max: units_of(config.in_flight_bytes_max),
             committed: AtomicU64::new(0),
             not_accepted: AtomicU64::new(0),
             unknown: AtomicU64::new(0),
@@ -47,31 +68,33 @@ impl Admission {
         }
     }
 
-    pub(crate) fn admit(&self, bytes: usize) -> Result<Permit, ChangeError> {
-        let command = self.commands.clone().try_acquire_owned();
+    pub(crate) fn admit(&self, coin: CoinId, bytes: usize) -> Result<Permit, ChangeError> {
         // A command larger than everything may go alone.
         let units = units_of(bytes).min(self.units_max);
-        let units = u32::try_from(units).unwrap_or(u32::MAX);
-        let units = self.units.clone().try_acquire_many_owned(units);
-        match (command, units) {
-            (Ok(command), Ok(units)) => Ok(Permit {
-                _command: command,
-                _units: units,
-            }),
-            _ => Err(ChangeError::Refused(format!(
+        let mut loads = self.loads.lock();
+        let load = loads.entry(coin).or_default();
+        if load.commands >= self.commands_max || units > self.units_max - load.units {
+            return Err(ChangeError::Refused(format!(
                 "overloaded: {} proposals of about {} KiB are waiting to be committed",
-                self.in_flight(),
-                self.in_flight_bytes() >> 10,
-            ))),
+                load.commands,
+                (load.units * BYTES_UNIT) >> 10,
+            )));
         }
+        load.commands += 1;
+        load.units += units;
+        let loads = self.loads.clone();
+        Ok(Permit { loads, coin, units })
     }
 
     pub(crate) fn in_flight(&self) -> u64 {
-        (self.commands_max - self.commands.available_permits()) as u64
+        let loads = self.loads.lock();
+        loads.values().map(|load| load.commands as u64).sum()
     }
 
     pub(crate) fn in_flight_bytes(&self) -> u64 {
-        ((self.units_max - self.units.available_permits()) * BYTES_UNIT) as u64
+        let loads = self.loads.lock();
+        let bytes = loads.values().map(|load| (load.units * BYTES_UNIT) as u64);
+        bytes.sum()
     }
 
     pub(crate) fn counts(&self) -> ProposalCounts {
@@ -103,6 +126,8 @@ mod tests {
     use super::*;
     use crate::testing;
 
+    const COIN: CoinId = CoinId::DEFAULT;
+
     fn admission(in_flight_max: usize, in_flight_bytes_max: usize) -> Admission {
         let mut config = testing::config("unused", 1);
         (config.in_flight_max, config.in_flight_bytes_max) = (in_flight_max, in_flight_bytes_max);
@@ -112,22 +137,36 @@ mod tests {
     #[test]
     fn proposals_are_bounded_in_number_and_given_back() {
         let admission = admission(2, 1 << 20);
-        let (first, _second) = (admission.admit(10).unwrap(), admission.admit(10).unwrap());
-        let refused = admission.admit(10).err().unwrap();
+        let (first, _second) = (
+            admission.admit(COIN, 10).unwrap(),
+            admission.admit(COIN, 10).unwrap(),
+        );
+        let refused = admission.admit(COIN, 10).err().unwrap();
         assert!(matches!(refused, ChangeError::Refused(why) if why.starts_with("overloaded")));
         drop(first);
-        admission.admit(10).unwrap();
+        admission.admit(COIN, 10).unwrap();
         assert_eq!(admission.in_flight(), 1);
+    }
+
+    #[test]
+    fn an_overloaded_coin_does_not_lock_another_out() {
+        let (admission, other) = (admission(1, 10 << 10), CoinId::new(2));
+        let large = admission.admit(other, 1 << 20).unwrap();
+        assert!(admission.admit(other, 1).is_err());
+        let small = admission.admit(COIN, 1).unwrap();
+        assert_eq!(admission.in_flight(), 2);
+        drop((large, small));
+        assert!(admission.loads.lock().is_empty());
     }
 
     #[test]
     fn proposals_are_bounded_in_bytes_but_a_large_one_may_go_alone() {
         let admission = admission(100, 10 << 10);
-        let large = admission.admit(1 << 20).unwrap();
-        assert!(admission.admit(1).is_err());
+        let large = admission.admit(COIN, 1 << 20).unwrap();
+        assert!(admission.admit(COIN, 1).is_err());
         drop(large);
-        let _half = admission.admit(5 << 10).unwrap();
-        assert!(admission.admit(6 << 10).is_err());
+        let _half = admission.admit(COIN, 5 << 10).unwrap();
+        assert!(admission.admit(COIN, 6 << 10).is_err());
         assert_eq!(admission.in_flight_bytes(), 5 << 10);
     }
 }

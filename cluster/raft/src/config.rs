@@ -34,9 +34,9 @@ pub struct RaftNodeConfig {
     pub propose_timeout: Duration,
     /// How long a linearizable read waits.
     pub linearize_timeout: Duration,
-    /// Proposals in flight at most.
+    /// Proposals in flight at most, per coin.
     pub in_flight_max: usize,
-    /// Bytes of proposals in flight at most.
+    /// Bytes of proposals in flight at most, per coin.
     pub in_flight_bytes_max: usize,
     /// Bytes of one command at most.
     pub command_bytes_max: usize,

@@ -17,6 +17,7 @@ use std::time::Duration;
 use prost::Message;
 use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_ledger::cluster::{Committed, ProposeError};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Command;
 use raftpool_store::Proposal;
 use tokio::time::Instant;
@@ -59,7 +60,7 @@ impl RaftNode {
 
     async fn propose_anywhere(&self, command: Command) -> Result<Committed, ChangeError> {
         self.check(&command)?;
-        let permit = Arc::new(self.admission.admit(command.encoded_len())?);
+        let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
         let deadline = Instant::now() + self.config.propose_timeout;
         let route = Route::begin(self.config.identity.node_id);
@@ -87,7 +88,7 @@ impl RaftNode {
         };
         self.check(&command)?;
         self.check_clock(&command)?;
-        let permit = Arc::new(self.admission.admit(request.command.len())?);
+        let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
         let route = Route::of_peer(request.hops, request.origin, caller);
         let place = self.attempt(&proposal, &permit, deadline, route).await?;
@@ -112,11 +113,16 @@ impl RaftNode {
         command: Command,
     ) -> Result<Committed, ChangeError> {
         let deadline = Instant::now() + self.config.propose_timeout;
-        let permit = Arc::new(self.admission.admit(command.encoded_len())?);
+        let permit = self.admit_proposal(&command)?;
         let place = self
             .write(&Proposal::new(command), &permit, deadline)
             .await?;
         self.applied_here(place, deadline).await
+    }
+
+    fn admit_proposal(&self, command: &Command) -> Result<Arc<Permit>, ChangeError> {
+        let coin = CoinId::new(command.coin);
+        Ok(Arc::new(self.admission.admit(coin, command.encoded_len())?))
     }
 
     async fn attempt(

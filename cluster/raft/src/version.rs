@@ -12,7 +12,7 @@ use raftpool_ledger::cluster::{ReadError, read};
 use raftpool_ledger::command::{Command, FinalizeVersion, command::Body};
 use raftpool_ledger::version::{FinalizedVersion, check_finalized};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
+use raftpool_ledger::{COINS_VERSION, FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
 
 use crate::ask::NodeStatus;
 use crate::error::RaftNodeError;
@@ -117,7 +117,10 @@ impl RaftNode {
                           checks that every member supports it";
             return refused(reason);
         }
-        let needed = version_needed(body);
+        let needed = match command.coin {
+            0 => version_needed(body),
+            _ => version_needed(body).max(COINS_VERSION),
+        };
         // Nearly all of them: nothing has to be read.
         if needed <= FIRST_COMMAND_VERSION {
             return Ok(());

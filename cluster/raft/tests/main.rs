@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod cluster;
+mod coins;
 mod common;
 mod divergence;
 mod joining;

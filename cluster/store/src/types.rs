@@ -65,6 +65,9 @@ impl fmt::Display for Proposal {
         let Some(body) = &self.0.body else {
             return write!(f, "no body");
         };
+        if self.0.coin != 0 {
+            write!(f, "coin {}: ", self.0.coin)?;
+        }
         write!(f, "{}", command_name(body))?;
         match body {
             Body::CreditShares(batch) => {

@@ -2,6 +2,7 @@
 // not answer, and turning every failure into an error with words for people.
 
 import createClient from "openapi-fetch";
+import { forCoin } from "@/lib/coin";
 import { apiProblems, common } from "@/lib/messages";
 import { currentBase, knownBases, leaveBase, minIndexFor, noteIndex } from "./nodes";
 import type { paths } from "./schema";
@@ -70,7 +71,7 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
 /** Asks the page's own origin, for what other origins are not told. */
 export async function fetchFromOrigin({ url, signal }: Request): Promise<Response> {
   try {
-    return await fetch(url, { signal: withTimeout(signal) });
+    return await fetch(forCoin(url), { signal: withTimeout(signal) });
   } catch (error) {
     throw signal.aborted ? error : new ApiError(0, "no_answer", common.noAnswer);
   }
@@ -82,7 +83,7 @@ function addressAt(base: string, request: Request): string {
   if (minIndex !== null && request.method === "GET") {
     url.searchParams.set("min_index", String(minIndex));
   }
-  return `${base}${url.pathname}${url.search}`;
+  return `${base}${forCoin(url.pathname)}${url.search}`;
 }
 
 /** A node whose machine hangs accepts connections and never answers. */

@@ -1,6 +1,7 @@
 // The stream of changes: one per tab, over whatever topics its components want. Event ids are
 // indexes of the pool's log, so another node goes on exactly where one has stopped.
 
+import { forCoin } from "@/lib/coin";
 import { changeConnection } from "./connection";
 import { currentBase, knownBases, leaveBase } from "./nodes";
 
@@ -68,7 +69,7 @@ export class EventStream {
     const base = currentBase.get();
     const query = new URLSearchParams({ topics });
     if (this.lastId !== "") query.set("last_event_id", this.lastId);
-    const source = new EventSource(`${base}${PATH}?${query}`);
+    const source = new EventSource(`${base}${forCoin(PATH)}?${query}`);
     this.source = source;
     this.watch(base);
     for (const name of EVENTS) {

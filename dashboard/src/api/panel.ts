@@ -1,6 +1,6 @@
 // What the panel asks of its listener, typed by the document that the server makes of its paths.
 
-import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { queryOptions, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import type { components, paths } from "./panel-schema";
 import { ask } from "./private";
@@ -123,6 +123,13 @@ export function useIncome(since_ms: number) {
     },
   });
 }
+
+/** Outside PANEL_KEY, because no change in the panel affects it. */
+export const panelCoinsQuery = queryOptions({
+  queryKey: ["/coins"],
+  queryFn: () => readOnce("/coins"),
+  staleTime: 300_000,
+});
 
 export function readOnce<P extends ReadPath>(path: P) {
   return ask<Read<P>>("GET", ADMIN + path);

@@ -5,6 +5,7 @@
 import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
+import { forCoin } from "@/lib/coin";
 import { login as words } from "@/lib/messages/login";
 import { ApiError, problemOf } from "./client";
 import type { paths } from "./schema";
@@ -87,7 +88,7 @@ async function send(request: Request): Promise<{ response: Response; code: strin
   const link = readOnlyLink.get();
   const headers = new Headers(request.headers);
   if (link !== null) headers.set("authorization", `Bearer ${link}`);
-  const response = await fetch(request.url, {
+  const response = await fetch(forCoin(request.url), {
     method: request.method,
     headers,
     credentials: link === null ? "same-origin" : "omit",

@@ -9,7 +9,7 @@ export function boot(builds) {
   try {
     wanted.unshift(String(JSON.parse(localStorage.getItem("raftpool.language") ?? "null")));
   } catch {}
-  if (/^\/panel(\/|$)/.test(location.pathname)) wanted.unshift("en");
+  if (/^(\/coins\/[^/]+)?\/panel(\/|$)/.test(location.pathname)) wanted.unshift("en");
   const base = (/** @type {string} */ tag) => tag.toLowerCase().split("-")[0];
   const [language = "en"] = wanted.flatMap((tag) =>
     Object.keys(builds).filter((known) => base(known) === base(tag)),

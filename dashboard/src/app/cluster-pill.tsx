@@ -16,7 +16,7 @@ export function ClusterPill() {
     <Link
       to="/status"
       title={data && isCluster ? connection.clusterStates[data.health] : navigation.status}
-      className="flex h-8 w-[6.7rem] items-center justify-center gap-2 rounded-full border border-line text-[0.82rem] whitespace-nowrap hover:bg-raised max-sm:hidden"
+      className="flex h-8 w-[6.7rem] shrink-0 items-center justify-center gap-2 rounded-full border border-line text-[0.82rem] whitespace-nowrap hover:bg-raised max-sm:hidden"
     >
       {data ? (
         <>

@@ -49,9 +49,9 @@ test.each(["{", '"constructor"', "7"])("a saved value of %s is ignored", (value)
   expect(scripts()).toEqual(["/ru.js"]);
 });
 
-test("the panel is in English", () => {
+test.each(["/panel/payouts", "/coins/dozen/panel"])("%s is in English", (path) => {
   remember("language", "ru");
-  visit(["ru"], "/panel/payouts");
+  visit(["ru"], path);
   expect(scripts()).toEqual(["/en.js"]);
 });
 

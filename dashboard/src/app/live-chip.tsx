@@ -10,7 +10,7 @@ import { useNow } from "@/ui/when";
 const OLD_MS = 90_000;
 
 /** Whether the numbers follow the pool, and from which node they come. */
-export function LiveChip() {
+export function LiveChip({ isCrowded = false }: { isCrowded?: boolean }) {
   const { state, nodeId, heardAt_ms } = useStore(connectionStore);
   useNow();
   const isOld = state !== "live" && Date.now() - heardAt_ms > OLD_MS;
@@ -29,13 +29,15 @@ export function LiveChip() {
     polling: "bg-warn",
     offline: "bg-bad",
   }[shown];
+  const isCurrent = shown === "live" || shown === "connecting";
   return (
     <Popover.Root>
       <Popover.Trigger
         className={cx(
           "flex h-8 items-center gap-2 rounded-full border border-line px-3 text-[0.82rem] whitespace-nowrap hover:bg-raised max-sm:px-2.5",
-          // A phone has room for it only when the data may be out of date.
-          (shown === "live" || shown === "connecting") && "max-sm:hidden",
+          // A phone or a crowded header has room for it only when the data may be out of date.
+          isCurrent && "max-sm:hidden",
+          isCurrent && isCrowded && "lg:max-xl:hidden",
         )}
       >
         <span aria-hidden className={cx("size-2 rounded-full", dot)} />

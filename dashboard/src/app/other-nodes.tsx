@@ -1,5 +1,6 @@
 import { useLocation } from "@tanstack/react-router";
 import { otherBases } from "@/api/nodes";
+import { prefixOf } from "@/lib/coin";
 import { common } from "@/lib/messages";
 
 /** Links to the current page on the other nodes, for when the node that served it is down. */
@@ -12,7 +13,7 @@ export function OtherNodes() {
     <p className="flex flex-wrap justify-center gap-x-4 gap-y-2">
       <span>{common.nodeDown.others}</span>
       {bases.map((base) => (
-        <a key={base} href={base + path} translate="no" className="link">
+        <a key={base} href={base + prefixOf() + path} translate="no" className="link">
           {new URL(base).host}
         </a>
       ))}

@@ -11,6 +11,7 @@ import {
   Server,
 } from "lucide-react";
 import { useHasAccounts } from "@/api/service";
+import { splitPath } from "@/lib/coin";
 import { navigation } from "@/lib/messages";
 
 /** Every page of the navigation, in its order. */
@@ -40,5 +41,5 @@ export function usePages() {
 
 /** The panel's listener has neither the public API nor its stream of changes. */
 export function isOfPanel(path: string): boolean {
-  return /^\/panel(\/|$)/.test(path);
+  return /^\/panel(\/|$)/.test(splitPath(path).rest);
 }

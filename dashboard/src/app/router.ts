@@ -4,9 +4,10 @@ import { routeTree } from "@/routes";
 import { Crashed } from "./crashed";
 import { NotFound } from "./not-found";
 
-export function makeRouter(queryClient: QueryClient) {
+export function makeRouter(queryClient: QueryClient, basepath: string) {
   return createRouter({
     routeTree,
+    basepath: basepath || "/",
     context: { queryClient },
     defaultPreload: "intent",
     // The cache of answers decides what is fresh, not the router.

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { formatXel, parseAtomic, parseXel, plainXel } from "./amount";
+import { formatAmount, parseAmount, parseAtomic, plainAmount } from "./amount";
 
 const shown = (atomic: string, digits?: number) =>
-  formatXel(atomic, digits === undefined ? { locale: "en" } : { digits, locale: "en" });
+  formatAmount(atomic, digits === undefined ? { locale: "en" } : { digits, locale: "en" });
 
 test("amounts keep every atomic unit beyond what a float can hold", () => {
   expect(shown("1840000000000001")).toBe("18,400,000.00000001");
@@ -20,28 +20,28 @@ test("something never looks like nothing", () => {
 });
 
 test("the decimal separator is that of the reader", () => {
-  expect(formatXel("123456789012", { locale: "de", digits: 4 })).toBe("1.234,5678");
+  expect(formatAmount("123456789012", { locale: "de", digits: 4 })).toBe("1.234,5678");
 });
 
 test("what is no number is not shown as zero", () => {
-  expect(formatXel(null)).toBe("–");
+  expect(formatAmount(null)).toBe("–");
   expect(parseAtomic("1e5")).toBeNull();
   expect(parseAtomic("")).toBeNull();
 });
 
 test("typed amounts are read as people write them, or both readings are named", () => {
-  expect(parseXel("1.5")).toBe(150_000_000n);
-  expect(parseXel("0,00000001")).toBe(1n);
-  expect(parseXel(" 1 000 XEL ")).toBe(100_000_000_000n);
-  expect(parseXel("1,000")).toEqual(["1000", "1.0"]);
+  expect(parseAmount("1.5")).toBe(150_000_000n);
+  expect(parseAmount("0,00000001")).toBe(1n);
+  expect(parseAmount(" 1 000 XEL ")).toBe(100_000_000_000n);
+  expect(parseAmount("1,000")).toEqual(["1000", "1.0"]);
   for (const wrong of ["", "-1", "1.000000001", "1e3", "XEL", "."]) {
-    expect(parseXel(wrong), wrong).toBeNull();
+    expect(parseAmount(wrong), wrong).toBeNull();
   }
 });
 
 test("a typed amount survives the way back", () => {
   for (const atomic of [0n, 1n, 100_000_000n, 123_400_000n, 123_456_750_000_000n]) {
-    expect(parseXel(plainXel(atomic)), plainXel(atomic)).toBe(atomic);
+    expect(parseAmount(plainAmount(atomic)), plainAmount(atomic)).toBe(atomic);
   }
-  expect(plainXel(123_400_000n)).toBe("1.2340");
+  expect(plainAmount(123_400_000n)).toBe("1.2340");
 });

@@ -1,6 +1,6 @@
 // The rules of a bonus in words; conditions that ask for nothing are left out.
 
-import { formatXel } from "./amount";
+import { formatAmount } from "./amount";
 import { bonus as words } from "./messages/incentives";
 import { formatBasisPoints } from "./number";
 
@@ -20,7 +20,7 @@ export function describeBonus(terms: Terms): string {
     days_min > 0 && words.days(days_min),
     words.excluded,
     fee_part_bps > 0 ? words.filled(formatBasisPoints(fee_part_bps)) : words.filledByOperator,
-    pot_min_atomic !== "0" && words.minimum(formatXel(pot_min_atomic)),
+    pot_min_atomic !== "0" && words.minimum(formatAmount(pot_min_atomic)),
   ];
   return sentences.filter(Boolean).join(" ");
 }

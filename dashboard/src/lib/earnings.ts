@@ -10,7 +10,7 @@ export type EarningsInput = {
   poolHashrate: number;
   /** Expected hashes of a block. */
   networkDifficulty: number;
-  /** What a block pays its miner, in XEL. */
+  /** What a block pays its miner, in coins. */
   blockReward: number;
   /** The pool's fee in hundredths of a percent. */
   feeBps: number;
@@ -19,7 +19,7 @@ export type EarningsInput = {
 
 export type Earnings = {
   period: "day" | "week" | "month";
-  /** Expected XEL. */
+  /** Expected coins. */
   mean: number;
   /** Nine of ten periods pay between these two. */
   low: number;

@@ -44,8 +44,8 @@ test("a Russian site has Russian numbers and times", async () => {
 });
 
 test("an amount copied from a Russian page is read as shown, or asked about", async () => {
-  const { formatXel, parseXel } = await formattersWith(ru);
-  expect(plain(formatXel(123_450_000_000n))).toBe("1 234,50");
-  expect(parseXel(formatXel(123_450_000_000n))).toBe(123_450_000_000n);
-  expect(parseXel(formatXel(123_400_000n))).toEqual(["1234", "1.2340"]);
+  const { formatAmount, parseAmount } = await formattersWith(ru);
+  expect(plain(formatAmount(123_450_000_000n))).toBe("1 234,50");
+  expect(parseAmount(formatAmount(123_450_000_000n))).toBe(123_450_000_000n);
+  expect(parseAmount(formatAmount(123_400_000n))).toEqual(["1234", "1.2340"]);
 });

@@ -2,10 +2,8 @@
 // texts; addresses and names are checked before they get here, so nothing needs quoting but what a
 // shell would take for something else.
 
-import { start } from "./messages";
-
 export type Endpoint = {
-  protocol: "stratum" | "xatum" | "getwork";
+  protocol: string;
   host: string;
   port: number;
   is_tls: boolean;
@@ -58,6 +56,28 @@ export type Program = {
   hasTls: boolean;
   url: string | null;
   command: (endpoint: Endpoint, login: Login, backups: readonly Endpoint[]) => string;
+  /** Absent if the coin has no flight sheets. */
+  hiveOs?: {
+    /** null if this miner does not run on HiveOS, which `unsupported` explains. */
+    sheet: (
+      endpoint: Endpoint,
+      login: SheetLogin,
+      backups: readonly Endpoint[],
+    ) => FlightSheet | null;
+    unsupported: string;
+  };
+};
+
+/** HiveOS supplies the address and the worker's name. */
+export type SheetLogin = Omit<Login, "address" | "worker">;
+
+export type FlightSheet = {
+  /** What is chosen in the flight sheet itself. */
+  choices: Record<string, string>;
+  /** Whether the miner is installed from a package, whose URL changes with every release. */
+  isCustom: boolean;
+  /** What is entered under "Setup Miner Config". */
+  config: Record<string, string>;
 };
 
 const WORKER = /^[A-Za-z0-9_-]{1,32}$/;
@@ -80,90 +100,6 @@ export function passwordOf({ difficulty, scheme, referral }: Login): string {
 export function hostPort({ host, port }: Endpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
-
-const scheme = (endpoint: Endpoint) => (endpoint.is_tls ? "stratum+ssl" : "stratum+tcp");
-
-/** The official miner passes on what follows the worker's name, options included. */
-function getworkWorker(login: Login): string {
-  const password = passwordOf(login);
-  const query = password === "x" ? "" : `?${password.replaceAll(",", "&")}`;
-  // Double quotes, because a .bat file would pass single quotes on to the miner.
-  return query === "" ? login.worker : `"${login.worker}${query}"`;
-}
-
-/** For miners whose password is "x" by default. */
-function optionalPassword(login: Login): string {
-  const password = passwordOf(login);
-  return password === "x" ? "" : ` --password ${password}`;
-}
-
-/**
- * SRBMiner's manual does not say that a backup pool gets the first pool's password. A failover must
- * not change the reward scheme, so a command that selects one has no backups.
- */
-function srbminerPools(endpoint: Endpoint, login: Login, backups: readonly Endpoint[]): string {
-  return [endpoint, ...(login.scheme === null ? backups : [])].map(hostPort).join(",");
-}
-
-export const PROGRAMS: readonly Program[] = [
-  {
-    id: "tnn",
-    name: "tnn-miner",
-    device: "cpu",
-    protocol: "stratum",
-    hasTls: false,
-    url: "https://gitlab.com/Tritonn204/tnn-miner",
-    command: (endpoint, login) =>
-      `tnn-miner --xel --stratum --daemon-address ${endpoint.host} --port ${endpoint.port} ` +
-      `--wallet ${login.address} --worker-name ${login.worker}${optionalPassword(login)}`,
-  },
-  {
-    id: "srbminer",
-    name: "SRBMiner-MULTI",
-    device: "both",
-    protocol: "stratum",
-    hasTls: true,
-    url: "https://github.com/doktor83/SRBMiner-Multi/releases",
-    command: (endpoint, login, backups) =>
-      `SRBMiner-MULTI --algorithm xelishashv3 --pool ${srbminerPools(endpoint, login, backups)} ` +
-      `--wallet ${login.address}.${login.worker} --password ${passwordOf(login)}` +
-      (endpoint.is_tls ? " --tls true" : ""),
-  },
-  {
-    id: "rigel",
-    name: "Rigel",
-    device: "gpu",
-    protocol: "stratum",
-    hasTls: true,
-    url: "https://github.com/rigelminer/rigel/releases",
-    command: (endpoint, login, backups) =>
-      `rigel -a xelishashv3 ${[endpoint, ...backups]
-        .map((at) => `-o ${scheme(at)}://${hostPort(at)}`)
-        .join(" ")} -u ${login.address} -w ${login.worker} -p ${passwordOf(login)}`,
-  },
-  {
-    id: "xelis_miner",
-    name: start.official("xelis_miner"),
-    device: "cpu",
-    protocol: "getwork",
-    hasTls: true,
-    url: "https://github.com/xelis-project/xelis-blockchain/releases",
-    command: (endpoint, login) =>
-      `xelis_miner --daemon-address ${endpoint.is_tls ? "wss" : "ws"}://${hostPort(endpoint)} ` +
-      `--miner-address ${login.address} --worker ${getworkWorker(login)}`,
-  },
-  {
-    id: "raftpool",
-    name: "raftpool miner",
-    device: "cpu",
-    protocol: "stratum",
-    hasTls: false,
-    url: null,
-    command: (endpoint, login, backups) =>
-      `raftpool miner ${[endpoint, ...backups].map((at) => `--pool ${hostPort(at)}`).join(" ")} ` +
-      `--address ${login.address} --worker ${login.worker}${optionalPassword(login)}`,
-  },
-];
 
 /** The endpoint of a node that a program can use, plain before TLS, because every program speaks it. */
 export function endpointFor(program: Program, endpoints: readonly Endpoint[]): Endpoint | null {

@@ -2,10 +2,11 @@
 
 import { useSyncExternalStore } from "react";
 import { checkAddress } from "./address";
+import { prefixOf } from "./coin";
 import { forget, remember, remembered } from "./storage";
 
 const RECENT_MAX = 5;
-const KEY = "addresses";
+const key = () => `addresses${prefixOf()}`;
 
 const isTexts = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === "string");
@@ -14,7 +15,7 @@ let addresses: string[] | null = null;
 const listeners = new Set<() => void>();
 
 function current(): string[] {
-  addresses ??= (remembered(KEY, isTexts) ?? [])
+  addresses ??= (remembered(key(), isTexts) ?? [])
     .filter((address) => checkAddress(address).ok)
     .slice(0, RECENT_MAX);
   return addresses;
@@ -30,12 +31,12 @@ export function rememberAddress(address: string): void {
   if (current()[0] === address) return;
   const others = current().filter((known) => known !== address);
   change([address, ...others].slice(0, RECENT_MAX));
-  remember(KEY, current());
+  remember(key(), current());
 }
 
 export function forgetAddresses(): void {
   change([]);
-  forget(KEY);
+  forget(key());
 }
 
 export function useRecentAddresses(): string[] {

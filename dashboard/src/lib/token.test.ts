@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getworkName, isInForce, isKnownWorkerName, textProblem } from "./token";
+import { isInForce, isKnownWorkerName, textProblem } from "./token";
 
 test("a label is measured in bytes, and holds nothing that cannot be seen", () => {
   expect(textProblem("x".repeat(64))).toBeNull();
@@ -19,9 +19,4 @@ test("a token is in force up to its end and no longer", () => {
   expect(isInForce({ expires_at_ms: null }, 5)).toBe(true);
   expect(isInForce({ expires_at_ms: 6 }, 5)).toBe(true);
   expect(isInForce({ expires_at_ms: 5 }, 5)).toBe(false);
-});
-
-test("the official miner takes a token behind the name of its worker", () => {
-  expect(getworkName("cellar", "rpt_x")).toBe('"cellar?token=rpt_x"');
-  expect(getworkName(null, "rpt_x")).toBe('"rig1?token=rpt_x"');
 });

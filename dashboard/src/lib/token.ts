@@ -17,11 +17,6 @@ export function textProblem(text: string): TextProblem | null {
   return bytes > TEXT_BYTES_MAX ? { problem: "too_long", bytes } : null;
 }
 
-/** What the official miner is given as its worker's name, because it has no password. */
-export function getworkName(worker: string | null, token: string): string {
-  return `"${worker ?? "rig1"}?token=${token}"`;
-}
-
 /** Whether a token lets anybody in at the moment. */
 export function isInForce(token: { expires_at_ms: number | null }, now_ms: number): boolean {
   return token.expires_at_ms === null || token.expires_at_ms > now_ms;

@@ -6,6 +6,8 @@ import { afterEach } from "vitest";
 import { forgetInvitation } from "@/api/invitation";
 import { forgetNodes } from "@/api/nodes";
 import { forgetSessions } from "@/api/session";
+import { DEFAULT_ADAPTER } from "@/coins";
+import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
 
 // On a machine that does much else, what is waited for takes its time.
 configure({ asyncUtilTimeout: 15_000 });
@@ -17,6 +19,8 @@ afterEach(() => {
   forgetNodes();
   forgetSessions();
   forgetInvitation();
+  selectCoin(DEFAULT_COIN, DEFAULT_ADAPTER);
+  history.replaceState(null, "", "/");
   sessionStorage.clear();
 });
 

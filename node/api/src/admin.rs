@@ -38,18 +38,20 @@ mod users;
 mod workers;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Extension;
+use axum::{Extension, Router};
 use tokio::net::UnixStream;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
+use crate::coins::by_coin;
 use crate::server::serving::{Patience, end_all, serve};
 use socket::Socket;
 
-pub use changes::AdminParts;
 pub(crate) use changes::{Admin, Peer};
+pub use changes::{AdminCoinParts, AdminParts};
 pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
 pub use socket::AdminError;
 
@@ -67,7 +69,8 @@ const PATIENCE: Patience = Patience {
 /// A running admin socket. Dropping it ends it at once and removes the file;
 /// [`AdminServer::shutdown`] lets requests that are under way finish before.
 pub struct AdminServer {
-    pub(crate) admin: Admin,
+    /// One for each coin, beginning with the default coin.
+    pub(crate) admins: Vec<Admin>,
     path: PathBuf,
     stop: watch::Sender<bool>,
     accepting: JoinHandle<()>,
@@ -78,15 +81,20 @@ impl AdminServer {
     ///
     /// # Errors
     /// When the directory does not exist, the path is too long for a socket, is taken by
-    /// something else or by a living process, or cannot be made private.
+    /// something else or by a living process, or cannot be made private; and when the first coin is
+    /// not the default coin.
     pub async fn start(path: &Path, parts: AdminParts) -> Result<Self, AdminError> {
+        let admins = Admin::for_each_coin(parts);
+        let default = admins.first().filter(|admin| admin.coin_id.is_default());
+        let coins = Arc::clone(&default.ok_or(AdminError::NoDefaultCoin)?.coins);
+        let router_of = |admin: &Admin| (admin.coin_id, routes::router(admin.clone()));
+        let router = by_coin(coins, admins.iter().map(router_of).collect());
         let socket = Socket::bind(path).await?;
         let (stop, stopped) = watch::channel(false);
-        let admin = Admin::new(parts);
-        let accepting = tokio::spawn(accept(socket, admin.clone(), stopped));
+        let accepting = tokio::spawn(accept(socket, router, stopped));
         tracing::info!(path = %path.display(), "serving the admin socket");
         Ok(Self {
-            admin,
+            admins,
             path: path.into(),
             stop,
             accepting,
@@ -113,8 +121,7 @@ impl Drop for AdminServer {
     }
 }
 
-async fn accept(socket: Socket, admin: Admin, mut stopped: watch::Receiver<bool>) {
-    let router = routes::router(admin);
+async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<bool>) {
     let mut tasks = JoinSet::new();
     loop {
         let accepted = tokio::select! {

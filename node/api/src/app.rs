@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use axum::extract::FromRef;
 use ipnet::IpNet;
-use prometheus::Registry;
 use raftpool_ledger::branding::Branding;
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
 
 use crate::accounts::Desk;
 use crate::census::Census;
+use crate::coins::Coins;
 use crate::control::ClusterControl;
 use crate::dto::worker::OfflineAfter;
 use crate::events::Hub;
@@ -19,6 +20,7 @@ use crate::health::Checks;
 use crate::issuer::TokenIssuer;
 use crate::metrics::{HttpMetrics, Scraped};
 use crate::origins::Origins;
+use crate::problem::Problem;
 use crate::rates::Rates;
 use crate::reading::Reader;
 use crate::site::Site;
@@ -28,9 +30,11 @@ use crate::weights::WeightsKept;
 /// Longest time that a page waits for the branding.
 const BRANDING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What every handler shares.
+/// What the handlers of one coin share.
 #[derive(Clone)]
 pub(crate) struct App {
+    pub(crate) coin_id: CoinId,
+    pub(crate) coins: Arc<Coins>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) live: Arc<dyn LiveFacts>,
@@ -45,7 +49,7 @@ pub(crate) struct App {
     pub(crate) pages: Reader,
     /// None when accounts are off.
     pub(crate) desk: Option<Desk>,
-    pub(crate) registry: Registry,
+    pub(crate) scraped: Scraped,
     pub(crate) http_metrics: HttpMetrics,
     pub(crate) checks: Arc<Checks>,
     pub(crate) hub: Arc<Hub>,
@@ -63,6 +67,10 @@ pub(crate) struct App {
 }
 
 impl App {
+    pub(crate) fn coin(&self) -> Result<&Coin, Problem> {
+        self.coins.get(self.coin_id)
+    }
+
     /// The branding, for responses that must also work while the ledger is slow or unreadable.
     pub(crate) async fn branding_if_readable(&self) -> Option<Branding> {
         let read = self.pages.read(None, |view| view.branding());
@@ -83,9 +91,6 @@ impl FromRef<App> for Arc<Checks> {
 
 impl FromRef<App> for Scraped {
     fn from_ref(app: &App) -> Self {
-        Self {
-            reader: app.reader.clone(),
-            registry: app.registry.clone(),
-        }
+        app.scraped.clone()
     }
 }

@@ -44,7 +44,12 @@ Each response from the ledger is a single consistent read. It reports the log in
 was read in the `index` field and the `x-raftpool-index` header. When you switch to another node, \
 pass that number as `min_index` to guarantee that you never see an older state.
 
-Units: fields ending in `_atomic` are decimal strings in atomic units (1e-8 XEL). Work and \
+Coins: `/api/v1/coins` lists the pool's coins. The paths in this document refer to the default \
+coin. For another coin, insert `/coins/{name}` after `/api/v1`, as in `/api/v1/coins/monero/pool`; \
+parameters and responses are the same, and an unknown coin returns 404. A `topoheight` is the \
+position of a block in the chain's order, which on a linear chain is its height.
+
+Units: fields ending in `_atomic` are decimal strings in the coin's atomic units. Work and \
 difficulty are decimal strings in expected hashes. Fields ending in `_ms` are numbers in \
 milliseconds; timestamps count from the Unix epoch. Fields ending in `_bps` are basis points \
 (hundredths of a percent). Hashes are 64 lower-case hex digits. Ratios are decimal strings with \

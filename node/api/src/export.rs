@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::incentives::CreditPhase;
 use raftpool_ledger::view::{
@@ -63,6 +64,9 @@ pub enum ExportRow {
         /// The day whose daily run is under way.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unfinished_day: Option<u64>,
+        /// The coin of all amounts; absent for the default coin.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        coin: Option<ExportCoin>,
     },
     /// A change of the rules of incentives.
     Rules(RulesRow),
@@ -127,6 +131,28 @@ pub enum ExportRow {
     },
 }
 
+/// The coin of an export.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExportCoin {
+    /// Its name in paths and options.
+    pub name: String,
+    /// Its ticker symbol.
+    pub symbol: String,
+    /// One coin is 10^decimals atomic units.
+    pub decimals: u32,
+}
+
+impl ExportCoin {
+    /// `None` for the default coin, whose exports do not name it.
+    pub(crate) fn of(coin: &Coin) -> Option<Self> {
+        (!coin.params.id.is_default()).then(|| Self {
+            name: coin.name.clone(),
+            symbol: coin.params.currency.symbol().to_owned(),
+            decimals: coin.params.currency.decimals(),
+        })
+    }
+}
+
 /// Gives the lines of the books to `emit`, until it breaks: all of them with what everybody holds
 /// in the end, or the selected ones of the journal.
 ///
@@ -150,6 +176,7 @@ pub fn export(
         digest: hex::encode(view.digest()?),
         is_selection: !selection.is_all(),
         unfinished_day: (run.phase != CreditPhase::Done).then_some(run.day),
+        coin: view.coin()?.as_ref().and_then(ExportCoin::of),
     };
     if !selection.is_all() {
         rules.clear();

@@ -41,11 +41,15 @@ pub struct About {
     pub explorer_transaction_url: Option<String>,
     /// An address in an explorer; `{address}` stands for it.
     pub explorer_address_url: Option<String>,
-    /// What the addresses of the chain begin with, without the colon.
+    /// What the addresses of the chain begin with, without the colon; empty if they have no prefix.
     pub address_prefix: &'static str,
     /// Time the chain aims at between two blocks.
     pub block_time_ms: u64,
-    /// The pool ids of the Miningcore-compatible API; empty for the default.
+    /// Miningcore's name for the proof of work, such as "RandomX".
+    pub algorithm: &'static str,
+    /// Miningcore's name for the coin's family, such as "cryptonote".
+    pub family: &'static str,
+    /// The pool ids of the Miningcore-compatible API; empty for the coin's name.
     pub miningcore_pool_ids: Vec<String>,
 }
 

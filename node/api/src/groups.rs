@@ -4,6 +4,8 @@
 //! `reads` and `changes` are the paths. The ledger keeps only who is in which group; `roster`,
 //! `series` and `earnings` add its figures up from those of its workers, and `listing` pages them.
 //! `overview` has the same totals for whole addresses.
+//!
+//! Groups are shared by all coins; every figure covers only the addresses of the request's coin.
 
 mod changes;
 mod earnings;
@@ -42,14 +44,22 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
-/// All that an account has chosen about its workers, for the export of its data.
+/// All that an account has chosen about its workers in any coin, for the export of its data.
 pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {
     let groups = view.groups(user.id)?.into_iter().map(|group| {
         let prefixes: Vec<GroupPrefix> = group.prefixes.into_iter().map(Into::into).collect();
         json!({ "id": group.id, "name": group.name, "prefixes": prefixes })
     });
     let mut workers = Vec::new();
-    for address in roster::addresses_of(user, None) {
+    for coin in view.coins()? {
+        workers.extend(view.in_coin(coin.params.id, |view| exported_workers(view, user))?);
+    }
+    Ok(json!({ "groups": groups.collect::<Vec<_>>(), "workers": workers }))
+}
+
+fn exported_workers(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateError> {
+    let mut workers = Vec::new();
+    for address in roster::addresses_of(view, user, None) {
         let all = view.user_workers(user, address, None, usize::MAX)?;
         let chosen = all
             .iter()
@@ -63,5 +73,5 @@ pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, Stat
             })
         }));
     }
-    Ok(json!({ "groups": groups.collect::<Vec<_>>(), "workers": workers }))
+    Ok(workers)
 }

@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use tokio::time::Instant;
 
 use crate::app::App;
+use crate::coins::Unserved;
 use crate::problem::{self, Problem};
 use crate::rates::Left;
 use crate::routes::asking::methods_of;
@@ -54,14 +55,15 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     let known_tags = request.headers().get(header::IF_NONE_MATCH).cloned();
     let mut left = None;
     let methods = route.as_ref().and_then(|route| methods_of(route.as_str()));
-    let mut response = if methods.is_none() && has_body(request.headers()) {
+    let unserved = Unserved::of(&request);
+    let mut response = if methods.is_none() && unserved.is_none() && has_body(request.headers()) {
         refuse_body()
     } else if is_preflight(&request) && route.is_some() {
         preflight(methods.unwrap_or("GET, HEAD"))
     } else {
         let (left_of_rate, refusal) = rate(&app, &request);
         left = left_of_rate;
-        match refusal {
+        match refusal.or(unserved) {
             Some(problem) => problem.into_response(),
             None => answer(&app, request, next).await,
         }

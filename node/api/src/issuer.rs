@@ -16,16 +16,20 @@ pub trait TokenIssuer: Send + Sync + 'static {
     /// A sentence for whoever typed it, when it is no address of the pool's network.
     fn canonical_address(&self, text: &str) -> Result<String, String>;
 
-    /// Checks that the key of an address has signed a text.
+    /// Checks that the key of an address has signed a text. `signature` is what the coin's wallet
+    /// prints, without blanks.
     ///
     /// # Errors
     /// A sentence for whoever sent the signature, when it has not.
-    fn check_signature(
-        &self,
-        address: &str,
-        text: &str,
-        signature: &[u8; 64],
-    ) -> Result<(), String>;
+    fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String>;
+
+    /// Checks that a text has the form of a signature, if the coin reports that apart from a mismatch.
+    ///
+    /// # Errors
+    /// When it has not.
+    fn check_signature_form(&self, _signature: &str) -> Result<(), String> {
+        Ok(())
+    }
 }
 
 /// A token that was just made: its text is here and nowhere else.

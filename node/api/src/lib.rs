@@ -8,6 +8,9 @@
 //! handle. What only the running process knows comes through [`LiveFacts`], and what it knows of the
 //! other nodes through [`ClusterControl`].
 //!
+//! Each coin is served by the same handlers over its own view of the ledger; `coins` selects one by the
+//! prefix of the path.
+//!
 //! [`dto`] says what answers look like, `readers` how they are read from the ledger, `parameters` what
 //! can be asked for, and `routes` and [`admin`] put them together. Ledger types are never serialized.
 //! [`paths`] names what the command line asks for, with the types of question and answer.
@@ -38,6 +41,7 @@ mod accounts;
 mod app;
 mod branding;
 mod census;
+mod coins;
 mod compatibility;
 mod document;
 mod events;
@@ -71,7 +75,7 @@ mod number;
 mod metrics;
 
 pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountParts, Accounts, AccountsError, is_key_right};
-pub use admin::{AdminError, AdminParts, AdminServer};
+pub use admin::{AdminCoinParts, AdminError, AdminParts, AdminServer};
 pub use backups::{BackupControl, BackupMade};
 pub use bans::LocalBans;
 pub use control::{ChangeRefusal, ClusterControl, MemberChanged};
@@ -83,6 +87,6 @@ pub use issuer::TokenIssuer;
 pub use payouts::{BlockOrigin, BlockPayment, Finding, PayoutInsight};
 pub use problem::ProblemBody;
 pub use reading::At;
-pub use server::{ApiConfig, ApiError, ApiParts, ApiServer, ApiTls};
+pub use server::{ApiConfig, ApiError, ApiParts, ApiServer, ApiTls, CoinParts};
 pub use site::SiteFile;
 pub use spreadsheet::TableWriter;

@@ -5,20 +5,19 @@ mod families;
 mod lateness;
 mod network;
 mod reserve;
+mod scrape;
 
 use std::time::Duration;
 
 use axum::extract::State;
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use prometheus::{
-    Encoder, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TextEncoder,
-};
+use axum::http::StatusCode;
+use axum::response::Response;
+use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry};
 
 use crate::problem::Problem;
-use crate::reading::Reader;
 
 pub(crate) use collector::PoolCollector;
+pub(crate) use scrape::Scraped;
 
 /// Bounds of the request histogram in seconds: a read from memory to the deadline.
 const DURATION_BUCKETS: [f64; 9] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.05, 0.25, 1.0, 5.0];
@@ -64,37 +63,9 @@ impl HttpMetrics {
     }
 }
 
-/// What is scraped, and the reader in whose turns that is done.
-#[derive(Clone)]
-pub(crate) struct Scraped {
-    pub(crate) reader: Reader,
-    pub(crate) registry: Registry,
-}
-
 /// `GET /metrics`
 pub(crate) async fn show(State(scraped): State<Scraped>) -> Result<Response, Problem> {
-    text_of(&scraped.reader, scraped.registry).await
-}
-
-/// Every metric, as Prometheus reads them.
-pub(crate) async fn text_of(reader: &Reader, registry: Registry) -> Result<Response, Problem> {
-    // Collectors read the ledger and therefore the disk: off the network runtime.
-    let text = reader.run(move || encode(&registry)).await?;
-    let text = text.map_err(|error| {
-        tracing::error!(%error, "cannot encode the metrics");
-        Problem::new(
-            crate::problem::LEDGER_UNREADABLE,
-            "cannot encode the metrics",
-        )
-    })?;
-    let content_type = HeaderValue::from_static(prometheus::TEXT_FORMAT);
-    Ok(([(header::CONTENT_TYPE, content_type)], text).into_response())
-}
-
-fn encode(registry: &Registry) -> Result<Vec<u8>, prometheus::Error> {
-    let mut text = Vec::new();
-    TextEncoder::new().encode(&registry.gather(), &mut text)?;
-    Ok(text)
+    scraped.text().await
 }
 
 fn status_class(status: StatusCode) -> &'static str {

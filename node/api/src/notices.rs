@@ -61,9 +61,10 @@ pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, Stat
         .filter_map(|known| Contact::new(known, None));
     // The ledger bounds the notices of a day, and the days.
     let history = view.user_notices(user.id, None, usize::MAX)?.into_iter();
+    let coins = view.coins()?;
     Ok(json!({
         "contacts": contacts.collect::<Vec<_>>(),
         "settings": NoticeSettings::read(view, user)?,
-        "history": history.map(Notice::from).collect::<Vec<_>>(),
+        "history": history.map(|row| Notice::new(row, &coins)).collect::<Vec<_>>(),
     }))
 }

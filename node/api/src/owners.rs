@@ -34,6 +34,7 @@ use crate::problem::{self, Problem};
 use crate::proposing;
 use crate::reading::At;
 use crate::routes::asking::unknown_miner;
+use crate::typed::without_blanks;
 use challenge::{Challenge, Here, Place};
 
 pub(crate) use challenge::Aim;
@@ -42,6 +43,8 @@ pub(crate) use challenge::Aim;
 pub(crate) const SESSION_TIME_MS: u64 = 1_800_000;
 /// Characters of a session: its beginning and 256 bits.
 const SESSION_CHARS: usize = SESSION_PREFIX.len() + 43;
+/// Longest signature that is passed to a coin for verification.
+const SIGNATURE_BYTES_MAX: usize = 512;
 /// Since this version of the commands every node takes texts that name their site.
 const SITES_SINCE_VERSION: u32 = 3;
 
@@ -79,7 +82,7 @@ pub(crate) async fn text_to_sign(
     let made_at_ms = later(app, pool.ledger_time_ms);
     let place = match pool.value.names_sites {
         true => Place::Site {
-            cluster: challenge::short(&cluster_id(app).await?).to_owned(),
+            cluster: challenge::scope(&cluster_id(app).await?, app.coin()?),
             site: site::site_for(headers, &site::sites_of(app)),
         },
         false => Place::Pool {
@@ -169,14 +172,15 @@ pub(crate) async fn check_signed(
     miner: &str,
     aim: Aim<'_>,
     text: &str,
-    digits: &str,
+    signature: &str,
 ) -> Result<Signed, Problem> {
-    let mut signature = [0; 64];
-    hex::decode_to_slice(digits.trim(), &mut signature).map_err(|_| {
-        let detail =
-            "signature: expected 128 hex digits, as returned by the wallet's sign_data method";
-        Problem::new(problem::BAD_BODY, detail)
-    })?;
+    let signature = without_blanks(signature);
+    if !(1..=SIGNATURE_BYTES_MAX).contains(&signature.len()) {
+        let detail = "signature: expected the signature exactly as the wallet returned it";
+        return Err(Problem::new(problem::BAD_BODY, detail));
+    }
+    let form = app.issuer.check_signature_form(&signature);
+    form.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
     let refused = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
     let challenge = Challenge::read_for(text, aim, miner).map_err(refused)?;
     let pool = pool_of(app, miner).await?;
@@ -191,6 +195,7 @@ pub(crate) async fn check_signed(
         miner,
         pool_address: &pool.value.address,
         cluster_id: &cluster_id,
+        coin: app.coin()?,
         sites: &site::sites_of(app),
         takes_old: !pool.value.names_sites,
         now_ms,
@@ -310,7 +315,8 @@ pub(crate) async fn owner_of(
         .and_then(|given| bearer(given.to_str().ok()?))
         .is_none()
         && let Some(caller) = Caller::logged_in(request).await?
-        && followed(&caller.record, &miner).is_some_and(|address| address.is_owned)
+        && followed(&caller.record, &miner)
+            .is_some_and(|address| address.is_owned && address.coin == app.coin_id.field())
     {
         return Ok(Session {
             miner,

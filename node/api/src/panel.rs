@@ -7,6 +7,7 @@
 //! What may surprise: without a majority nobody can tell whether a session has ended, so the panel
 //! shows nothing then. The socket does.
 
+mod coin_health;
 mod config;
 mod document;
 mod gauges;
@@ -20,11 +21,12 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::middleware;
+use axum::{Router, middleware};
 use tokio::sync::watch;
 
 use crate::accounts::{Desk, Entrance};
 use crate::admin::AdminServer;
+use crate::coins::by_coin;
 use crate::server::accept::{Bounds, Door, Listening};
 use crate::server::serving::Patience;
 use crate::server::tls::TlsPort;
@@ -32,6 +34,7 @@ use crate::server::{ApiTls, https};
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 
+pub use coin_health::judge_coins;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
@@ -73,24 +76,7 @@ impl PanelServer {
     /// cannot be listened on.
     pub async fn start(config: PanelConfig, parts: PanelParts<'_>) -> Result<Self, PanelError> {
         config.check(parts.tls.is_some())?;
-        let mut admin = parts.admin.admin.clone();
-        // Browsers must not keep the command line waiting.
-        admin.reader = admin.reader.lane(READS_MAX);
-        let desk = Desk::new(
-            admin.accounts.clone().ok_or(PanelError::AccountsOff)?,
-            Entrance::Panel,
-            Arc::clone(&admin.cluster),
-            Arc::clone(&admin.clock),
-            Arc::clone(&admin.issuer),
-            admin.reader.lane(READS_MAX),
-            config.proxied_from.clone().into(),
-        );
-        let mut router = routes::router(admin, Site::new(parts.site));
-        if let Some(tls) = &parts.tls {
-            router = https::lead(router, tls, &config.proxied_from);
-        }
-        let guard = Arc::new(Guard::new(&config, desk)?);
-        let router = router.layer(middleware::from_fn_with_state(guard, guard::guard));
+        let router = make_router(&config, &parts)?;
         let port = parts.tls.map(|tls| TlsPort::new(tls.certificate));
         let bounds = Bounds {
             connections_max: CONNECTIONS_MAX,
@@ -117,4 +103,34 @@ impl PanelServer {
     pub async fn shutdown(self) {
         self.listening.shutdown().await;
     }
+}
+
+/// The coins share the rate limit, the login throttles and the read turns.
+fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, PanelError> {
+    let admins = &parts.admin.admins;
+    let default = admins.first().ok_or(PanelError::AccountsOff)?;
+    // Browsers must not keep the command line waiting.
+    let reader = default.reader.lane(READS_MAX);
+    let desk = Desk::new(
+        default.accounts.clone().ok_or(PanelError::AccountsOff)?,
+        Entrance::Panel,
+        Arc::clone(&default.cluster),
+        Arc::clone(&default.clock),
+        Arc::clone(&default.issuer),
+        reader.lane(READS_MAX),
+        config.proxied_from.clone().into(),
+    );
+    let guard = Arc::new(Guard::new(config)?);
+    let site = Arc::new(Site::new(parts.site.clone()));
+    let routers = admins.iter().cloned().map(|mut admin| {
+        admin.reader = reader.over(&admin.cluster);
+        let (id, desk) = (admin.coin_id, desk.for_coin(&admin.cluster, &admin.issuer));
+        let mut router = routes::router(admin, Arc::clone(&site));
+        if let Some(tls) = &parts.tls {
+            router = https::lead(router, tls, &config.proxied_from);
+        }
+        let guard = middleware::from_fn_with_state((Arc::clone(&guard), desk), guard::guard);
+        (id, router.layer(guard))
+    });
+    Ok(by_coin(Arc::clone(&default.coins), routers.collect()))
 }

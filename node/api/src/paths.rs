@@ -19,6 +19,7 @@ use crate::dto::books::AccountsAndReserve;
 use crate::dto::branding::{BrandingRequest, BrandingSettings};
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
+use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
 use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
@@ -33,7 +34,7 @@ use crate::dto::panel::{
 use crate::dto::payout::PayoutSummary;
 use crate::dto::pool::PoolAndNode;
 use crate::dto::price::{PriceRequest, PriceStatus};
-use crate::dto::reconcile::Reconciliation;
+use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
 use crate::dto::rules::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
@@ -46,6 +47,19 @@ use crate::dto::token::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenMade, TokenRules, Tokens,
 };
 use crate::reading::At;
+
+/// The paths after which a coin's prefix is inserted.
+pub(crate) const API_ROOTS: [&str; 2] = ["/api/v1", "/admin/v1"];
+/// What precedes a coin's name in a path.
+pub(crate) const COIN_PREFIX: &str = "/coins/";
+
+/// The path of an endpoint or of a page for the coin of this name. Releases without coins do not
+/// serve it, not even for the default coin.
+pub fn for_coin(path: &str, coin_name: &str) -> String {
+    let root = API_ROOTS.into_iter().find(|root| path.starts_with(*root));
+    let (root, rest) = path.split_at(root.map_or(0, str::len));
+    format!("{root}{COIN_PREFIX}{coin_name}{rest}")
+}
 
 /// Something to read, which is answered with a `T`.
 pub struct Get<T> {
@@ -132,6 +146,8 @@ macro_rules! paths {
 }
 
 paths! {
+    /// The coins of the pool.
+    COINS: Get<At<CoinList>> = "/admin/v1/coins";
     /// Payouts, what stands in their way, and the newest changes by hand.
     STATUS: Get<At<Status>> = "/admin/v1/status";
     /// Everything that was changed by hand, newest first (`search`, `before`, `limit`).
@@ -192,7 +208,7 @@ paths! {
     /// What stands between restored books and the chain.
     RECONCILIATION: Get<At<Reconciliation>> = "/admin/v1/payouts/reconciliation";
     /// Books it.
-    RECONCILE: Post<PauseRequest, Changed> = "/admin/v1/payouts/reconciliation";
+    RECONCILE: Post<ReconcileRequest, Changed> = "/admin/v1/payouts/reconciliation";
 
     /// Addresses that are not paid (`after`, `limit`).
     HOLDS: Get<At<Holds>> = "/admin/v1/holds";
@@ -304,9 +320,13 @@ paths! {
 
 /// Paths of the public API that programs of the pool ask for; the document of the API has all.
 pub mod public {
-    use super::{At, Block, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode};
+    use super::{
+        At, Block, CoinList, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode,
+    };
 
     paths! {
+        /// The coins of the pool.
+        COINS: Get<At<CoinList>> = "/api/v1/coins";
         /// The pool, and the node that answers.
         POOL: Get<At<PoolAndNode>> = "/api/v1/pool";
         /// The nodes.
@@ -330,5 +350,12 @@ mod tests {
         assert_eq!(tokens.path(), "/admin/v1/tokens/xel:abc");
         assert_eq!(tokens.parameters(), [("min_index", "7".to_owned())]);
         assert_eq!(CHANGE_MEMBERS.of("add").path(), "/admin/v1/cluster/add");
+    }
+
+    #[test]
+    fn the_coin_follows_the_root_of_an_api_and_precedes_a_page() {
+        assert_eq!(for_coin(STATUS.path(), "a"), "/admin/v1/coins/a/status");
+        assert_eq!(for_coin("/api/v1/pool", "a"), "/api/v1/coins/a/pool");
+        assert_eq!(for_coin("/miner/x", "a"), "/coins/a/miner/x");
     }
 }

@@ -58,6 +58,11 @@ pub trait PayoutInsight: Send + Sync + 'static {
     /// looked at a signed payout. Answers from memory.
     fn nonce(&self) -> Option<NonceInsight>;
 
+    /// The same for any open payout.
+    fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
+        self.nonce().filter(|seen| seen.payout_id == payout_id)
+    }
+
     /// What a payout run would do now; nothing is proposed.
     ///
     /// # Errors

@@ -14,6 +14,7 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 use raftpool_ledger::cluster::{BoxStream, ClusterEvent, ReadError};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Direction, Visit};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, StateError, StateRead};
@@ -147,6 +148,14 @@ impl Reader {
         }
     }
 
+    /// Another coin's ledger, read in the same turns.
+    pub(crate) fn over(&self, cluster: &Arc<dyn Cluster>) -> Self {
+        Self {
+            cluster: Arc::clone(cluster),
+            ..self.clone()
+        }
+    }
+
     /// Runs `query` over the ledger as of one moment, at `min_index` or later.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
@@ -260,6 +269,10 @@ impl Awaited<'_> {
 }
 
 impl StateRead for Awaited<'_> {
+    fn coin(&self) -> CoinId {
+        self.state.coin()
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         self.check()?;
         self.state.get(key)

@@ -1,15 +1,31 @@
 //! Which path leads to which handler.
 
+use std::sync::Arc;
+
 use axum::routing::get;
 use axum::{Router, middleware};
 use tower_http::CompressionLevel;
 use tower_http::compression::CompressionLayer;
 
 use crate::app::App;
+use crate::coins::{Coins, by_coin};
 use crate::{compatibility, document, guard, health, metrics, routes, site};
 
-/// All paths, those for miners included, behind the guard.
-pub(crate) fn router(app: App, miners: Router) -> Router {
+/// All paths of all coins. Those that have no coin prefix belong to the default coin's router.
+pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Router {
+    let routers = apps.iter().map(|app| {
+        let (compatible, miners) = match app.coin_id.is_default() {
+            true => (compatibility::routes(&coins, &apps), miners.clone()),
+            false => (Router::new(), Router::new()),
+        };
+        (app.coin_id, of_coin(app.clone(), compatible, miners))
+    });
+    let routers = routers.collect();
+    by_coin(coins, routers)
+}
+
+/// One coin's paths, behind the guard.
+fn of_coin(app: App, compatible: Router<App>, miners: Router) -> Router {
     let (resources, _) = routes::resources().split_for_parts();
     Router::new()
         .route("/", get(site::show))
@@ -18,7 +34,7 @@ pub(crate) fn router(app: App, miners: Router) -> Router {
         .route("/metrics", get(metrics::show))
         .route(document::PATH, get(document::show))
         .merge(resources)
-        .merge(compatibility::routes())
+        .merge(compatible)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .merge(miners.with_state(()))
         .fallback(site::show)

@@ -6,6 +6,7 @@ pub(crate) mod asking;
 mod blocks;
 mod books;
 mod branding;
+mod coins;
 mod connect;
 mod downloads;
 mod events;
@@ -33,6 +34,7 @@ pub(crate) use miners::rewards_of;
 /// Every resource, with what the document says of it.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
+        .routes(routes!(coins::coins))
         .routes(routes!(pool::pool))
         .routes(routes!(pool::effort))
         .routes(routes!(pool::lateness))

@@ -1,6 +1,7 @@
 //! The listener: accepts connections within limits, serves them, and ends them in time.
 
 pub(crate) mod accept;
+mod apps;
 mod client;
 pub(crate) mod connections;
 mod http2;
@@ -16,36 +17,22 @@ use std::time::Duration;
 use axum::Router;
 use ipnet::IpNet;
 use prometheus::Registry;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
-use crate::accounts::{Accounts, Desk, Entrance};
-use crate::app::App;
+use crate::accounts::Accounts;
 use crate::control::ClusterControl;
-use crate::events::Hub;
 use crate::facts::{About, LiveFacts};
-use crate::health::Checks;
 use crate::issuer::TokenIssuer;
-use crate::metrics::{HttpMetrics, PoolCollector};
-use crate::origins::Origins;
-use crate::rates::Rates;
-use crate::reading::Reader;
 use crate::router;
-use crate::site::{Site, SiteFile};
-use crate::summary::PoolKept;
+use crate::site::SiteFile;
 use accept::{Bounds, Door, Listening};
-use connections::Connections;
+use apps::Shared;
 use serving::Patience;
 use tls::TlsPort;
 
 pub use tls::ApiTls;
-
-/// Most reads at the same time for owners, each of a few records.
-const PRIVATE_READS_MAX: usize = 8;
-/// Most reads at the same time for accounts, which may be of many workers.
-const ACCOUNT_READS_MAX: usize = 8;
-/// Most concurrent reads of the branding for pages.
-const PAGE_READS_MAX: usize = 4;
 
 /// Limits of the API; none of them changes what is answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -132,16 +119,8 @@ pub struct ApiParts {
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time, for ages.
     pub clock: Arc<dyn Clock>,
-    /// The process's metrics; the API adds its own and serves all of them.
-    pub registry: Registry,
-    /// What only the running process knows.
-    pub live: Arc<dyn LiveFacts>,
-    /// What is known of the other nodes.
-    pub control: Arc<dyn ClusterControl>,
-    /// Randomness, addresses and signatures.
-    pub issuer: Arc<dyn TokenIssuer>,
-    /// What the operator says of the pool.
-    pub about: About,
+    /// The coins, beginning with the default coin. Each is served from the moment the ledger has it.
+    pub coins: Vec<CoinParts>,
     /// The files of the dashboard, with their paths; none when it was not built.
     pub site: Vec<SiteFile>,
     /// Paths for miners, which are served beside the API's own. A handler finds the remote
@@ -155,9 +134,28 @@ pub struct ApiParts {
     pub accounts: Option<Accounts>,
 }
 
+/// What the API serves one coin from.
+pub struct CoinParts {
+    /// The coin.
+    pub id: CoinId,
+    /// What only the running process knows.
+    pub live: Arc<dyn LiveFacts>,
+    /// What is known of the other nodes, as far as it concerns this coin.
+    pub control: Arc<dyn ClusterControl>,
+    /// Randomness, addresses and signatures.
+    pub issuer: Arc<dyn TokenIssuer>,
+    /// What the operator says of the pool.
+    pub about: About,
+    /// The coin's metrics, to which the API adds its own. The default coin's are those of the process.
+    pub registry: Registry,
+}
+
 /// Why the API did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
+    /// The list of coins is wrong.
+    #[error("cannot start the API: the first coin must be the default coin")]
+    NoDefaultCoin,
     /// The address cannot be listened on.
     #[error("cannot listen on {address} for the API")]
     Listen {
@@ -185,12 +183,12 @@ impl ApiServer {
     /// Starts to listen and serve.
     ///
     /// # Errors
-    /// When the address cannot be listened on, or the registry has these metrics already.
+    /// When the address cannot be listened on, the first coin is not the default coin, or a registry
+    /// has these metrics already.
     pub async fn start(config: ApiConfig, mut parts: ApiParts) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
         let tls = parts.tls.take();
-        let router = make_router(&config, parts, stopped);
-        let mut router = router.map_err(ApiError::RegisterMetrics)?;
+        let mut router = make_router(&config, parts, stopped)?;
         if let Some(tls) = &tls {
             router = https::lead(router, tls, &config.proxied_from);
         }
@@ -236,73 +234,10 @@ fn make_router(
     config: &ApiConfig,
     parts: ApiParts,
     stopped: watch::Receiver<bool>,
-) -> Result<Router, prometheus::Error> {
-    let ApiParts {
-        cluster,
-        clock,
-        registry,
-        live,
-        control,
-        issuer,
-        about,
-        site,
-        miners,
-        accounts,
-        tls: _,
-    } = parts;
-    let index_timeout = Duration::from_millis(config.min_index_timeout_ms);
-    let reader = Reader::new(Arc::clone(&cluster), config.reads_max, index_timeout);
-    let site = Arc::new(Site::new(site));
-    let streams = Connections::new(config.event_streams_max, config.event_streams_per_ip_max);
-    let pool = Arc::new(PoolKept::default());
-    let hub = Hub::start(
-        reader.clone(),
-        Arc::clone(&pool),
-        Arc::clone(&control),
-        streams,
-        format!("{}-{}", live.node().build.version, site.version()),
-        Duration::from_millis(config.event_stream_age_ms_max),
-        stopped,
-    );
-    let collector = PoolCollector::new(&cluster, Arc::clone(&clock), &live)?;
-    registry.register(Box::new(collector))?;
-    let checks = Checks::new(Arc::clone(&cluster), Arc::clone(&live), reader.clone());
-    let proxies: Arc<[IpNet]> = config.proxied_from.clone().into();
-    let desk = accounts.map(|accounts| {
-        Desk::new(
-            accounts,
-            Entrance::Public,
-            Arc::clone(&cluster),
-            Arc::clone(&clock),
-            Arc::clone(&issuer),
-            reader.lane(ACCOUNT_READS_MAX),
-            Arc::clone(&proxies),
-        )
-    });
-    let app = App {
-        private: reader.lane(PRIVATE_READS_MAX),
-        pages: reader.lane(PAGE_READS_MAX),
-        downloads: reader.lane(config.downloads_max),
-        reader,
-        desk,
-        proxies,
-        hub,
-        site,
-        census: Arc::default(),
-        weights: Arc::default(),
-        pool,
-        rates: Rates::new(config.requests_per_minute_per_ip_max).map(Arc::new),
-        origins: Origins::new(config.cors_origins.clone()),
-        about: Arc::new(about),
-        http_metrics: HttpMetrics::register(&registry)?,
-        checks,
-        request_timeout: Duration::from_millis(config.request_timeout_ms),
-        cluster,
-        clock,
-        live,
-        control,
-        issuer,
-        registry,
-    };
-    Ok(router::router(app, miners))
+) -> Result<Router, ApiError> {
+    let shared = Shared::new(config, &parts, stopped)?;
+    let apps: Result<Vec<_>, _> = parts.coins.iter().map(|coin| shared.app(coin)).collect();
+    let apps = apps.map_err(ApiError::RegisterMetrics)?;
+    let coins = Arc::clone(&shared.coins);
+    Ok(router::router(coins, apps, &parts.miners))
 }

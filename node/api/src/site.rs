@@ -8,7 +8,7 @@ use std::io::Write;
 use std::sync::OnceLock;
 
 use axum::body::Bytes;
-use axum::extract::State;
+use axum::extract::{OriginalUri, State};
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -146,7 +146,7 @@ impl Site {
 pub(crate) async fn show(
     State(app): State<App>,
     method: Method,
-    uri: Uri,
+    OriginalUri(uri): OriginalUri,
     headers: HeaderMap,
 ) -> Response {
     let stored = match is_page(&uri) {

@@ -1,9 +1,11 @@
-//! Tells operators when an alarm of the pool begins and when it ends.
+//! Tells operators when an alarm of the pool or of one of its coins begins and when it ends.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::{Fact, Finding, NoticeKind};
 use raftpool_ledger::text::shown;
 use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
@@ -31,6 +33,14 @@ pub struct Alarm {
 /// Believes what two looks in a row agree on, so that a restart wakes nobody.
 pub struct AlarmWatch {
     service: Arc<Service>,
+    coins: BTreeMap<CoinId, CoinAlarms>,
+}
+
+/// Watches the alarms of one coin.
+struct CoinAlarms {
+    coin: Coin,
+    /// Reads and proposes for that coin.
+    service: Service,
     /// What the last look saw, by the key of its report.
     before: Option<BTreeMap<Vec<u8>, Fact>>,
 }
@@ -40,22 +50,42 @@ impl AlarmWatch {
     pub fn new(service: Arc<Service>) -> Self {
         Self {
             service,
-            before: None,
+            coins: BTreeMap::new(),
         }
     }
 
     /// Compares the alarms with what operators were told, if this node leads.
     ///
     /// # Errors
-    /// See [`Obstacle`].
+    /// The first [`Obstacle`]; the other coins are still checked.
     pub async fn look(&mut self) -> Result<(), Obstacle> {
+        let coins = self.service.coins().await;
+        for coin in coins.inspect_err(|_| self.coins.clear())? {
+            let id = coin.params.id;
+            self.coins.entry(id).or_insert_with(|| CoinAlarms {
+                coin,
+                service: self.service.for_coin(id),
+                before: None,
+            });
+        }
+        // Concurrently, so that a coin whose status is slow does not delay the others.
+        let mut looks = Vec::new();
+        for alarms in self.coins.values_mut() {
+            looks.push(alarms.look());
+        }
+        join_all(looks).await.into_iter().collect()
+    }
+}
+
+impl CoinAlarms {
+    async fn look(&mut self) -> Result<(), Obstacle> {
         let before = self.before.take();
         let operators = self.service.read(|view, _| told(view)).await?;
         let Some(term) = self.service.term().filter(|_| !operators.is_empty()) else {
             return Ok(());
         };
-        let Ok(Some(alarms)) = tokio::time::timeout(ASKING, self.service.host.alarms()).await
-        else {
+        let asking = self.service.host.alarms(self.coin.clone());
+        let Ok(Some(alarms)) = tokio::time::timeout(ASKING, asking).await else {
             return Ok(());
         };
         let now_ms = self.service.clock.now_ms();

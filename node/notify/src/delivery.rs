@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, Delivery, NoteNotices, NoticeKind, NoticeResult};
 use raftpool_ledger::notices::all_contacts;
@@ -32,7 +33,8 @@ pub(crate) enum Turn {
 }
 
 pub(crate) struct Addressee {
-    reader: Box<(User, NoticeSettings)>,
+    /// Who reads the notification, and the coin that it is about.
+    context: Box<(User, NoticeSettings, Coin)>,
     contact: Contact,
     pool_name: Option<String>,
 }
@@ -56,6 +58,9 @@ pub(crate) fn turn(
         (Some(deleted), Some(&notice.sealed_contact))
     };
     let (Some(user), Some(sealed), Some(way)) = (user, sealed, way_of(notice.channel())) else {
+        return Ok(Turn::Never);
+    };
+    let Some(coin) = view.in_coin(CoinId::new(notice.coin), |view| view.coin())? else {
         return Ok(Turn::Never);
     };
     let is_urgent = matches!(
@@ -83,9 +88,8 @@ pub(crate) fn turn(
         let why = "provider rate limit";
         return Ok(Turn::Later(postponed(notice, until_ms, why)));
     }
-    let reader = Box::new((user, settings));
     Ok(Turn::Now(Addressee {
-        reader,
+        context: Box::new((user, settings, coin)),
         contact,
         pool_name: view.branding_name()?,
     }))
@@ -98,7 +102,8 @@ pub(crate) fn postponed(notice: &Notice, until_ms: u64, why: &str) -> NoticeResu
 /// Sends a claimed notice, and notes what came of it.
 pub(crate) async fn deliver(service: Arc<Service>, notice: Notice, to: Addressee) {
     let way = to.contact.way;
-    let message = texts::message(&service, &to.reader.0, &to.reader.1, &notice);
+    let (user, settings, coin) = &*to.context;
+    let message = texts::message(&service, user, settings, coin, &notice);
     let message = message.with_pool_name(to.pool_name);
     let sent = service.ways.send_within(TRY, &to.contact, &message).await;
     let outages = &service.metrics.outages;

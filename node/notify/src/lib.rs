@@ -4,6 +4,9 @@
 //! [`Watcher`] finds workers in trouble by the rules of [`judge`], the [`AlarmWatch`] passes the
 //! pool's alarms on, and the [`Sender`] works the ledger's outbox off. What was found and what was
 //! sent is in the ledger; memory only sets the pace.
+//!
+//! All coins share the outbox and the sender. Workers and alarms are watched separately for each coin
+//! that the ledger has.
 
 #![forbid(unsafe_code)]
 

@@ -6,9 +6,9 @@ use raftpool_ledger::view::Notice;
 
 const GROUPS: &str = "/account/groups";
 
-/// The path of the page, with its leading slash.
-pub(crate) fn path_of(notice: &Notice) -> String {
-    match notice.kind() {
+/// The path of the page, with its leading slash. `coin_name` is `None` for the default coin.
+pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
+    let path = match notice.kind() {
         NoticeKind::NewLogIn | NoticeKind::Security => "/account/security".into(),
         NoticeKind::WorkerSilent
         | NoticeKind::WorkerBack
@@ -16,6 +16,10 @@ pub(crate) fn path_of(notice: &Notice) -> String {
         | NoticeKind::Refusals => of_workers(notice),
         NoticeKind::Overflow | NoticeKind::Alarm => "/account/notifications".into(),
         _ => "/account".into(),
+    };
+    match coin_name {
+        Some(name) => format!("/coins/{name}{path}"),
+        None => path,
     }
 }
 
@@ -58,11 +62,12 @@ mod tests {
             worker: Some((*worker).into()),
             ..Fact::default()
         };
-        path_of(&Notice {
+        let notice = Notice {
             kind: NoticeKind::WorkerSilent.into(),
             facts: workers.iter().map(fact).collect(),
             ..Notice::default()
-        })
+        };
+        path_of(&notice, None)
     }
 
     #[test]

@@ -25,6 +25,8 @@ pub struct Message {
     /// For programs: what the text says, and how many more facts there were.
     pub(crate) facts: Vec<Value>,
     pub(crate) more: u64,
+    /// The name of the coin that it is about, unless that is the default coin.
+    pub(crate) coin: Option<String>,
     /// Overrides the configured name of the pool.
     pub(crate) pool_name: Option<String>,
 }
@@ -49,6 +51,7 @@ impl Message {
             unsubscribe_url: None,
             facts: Vec::new(),
             more: 0,
+            coin: None,
             pool_name: None,
         }
     }

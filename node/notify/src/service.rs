@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, RaiseNotices, Sweep};
 use raftpool_ledger::notices::FINDINGS_MAX;
@@ -30,23 +31,22 @@ const SWEEPS_MAX: usize = 10;
 
 /// What only the program knows.
 pub trait Host: Send + Sync + 'static {
-    /// The alarms that stand in the whole pool; none when that is not known now.
-    fn alarms(&self) -> BoxFuture<'_, Option<Vec<Alarm>>>;
+    /// The active alarms of a coin; `None` when they are not known now. Alarms that concern every
+    /// coin, such as a full disk, belong to the default coin.
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>>;
 
-    /// The longest share interval that any node has had lately. Silence is judged by it.
-    fn share_interval_ms(&self) -> u64;
+    /// The longest share interval that any node has had lately for a coin. Silence is judged by it.
+    fn share_interval_ms(&self, coin: CoinId) -> u64;
 
-    /// A transaction in an explorer; none when the pool names none.
-    fn transaction_url(&self, hash: &str) -> Option<String>;
+    /// A transaction in the coin's explorer; none when the pool names none.
+    fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String>;
 
     /// Where a POST switches a contact off; none when the pool has no public address.
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String>;
-
-    /// Atomic units as people read them, with the coin's name.
-    fn amount(&self, atomic: u64) -> String;
 }
 
 /// The leader's work on notices. It runs on every node, and rests while another leads.
+#[derive(Clone)]
 pub struct Service {
     /// The books.
     pub cluster: Arc<dyn Cluster>,
@@ -124,6 +124,19 @@ impl Service {
     pub(crate) fn term(&self) -> Option<u64> {
         let leadership = self.cluster.leadership();
         leadership.is_leader().then_some(leadership.term)
+    }
+
+    /// The coins that the ledger has now, beginning with the default coin.
+    pub(crate) async fn coins(&self) -> Result<Vec<Coin>, Obstacle> {
+        self.read(|view, _| view.coins()).await
+    }
+
+    /// The same service, whose reads and commands concern another coin.
+    pub(crate) fn for_coin(&self, coin: CoinId) -> Self {
+        Self {
+            cluster: CoinCluster::of(self.cluster.clone(), coin),
+            ..self.clone()
+        }
     }
 
     /// Reads off the runtime's threads, with the time that the next command would have.

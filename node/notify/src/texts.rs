@@ -1,5 +1,6 @@
 //! What a notice says: a title that is enough on a lock screen, a line for each fact, one link.
 
+use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
 use raftpool_ledger::notices::{all_contacts, kind_name};
 use raftpool_ledger::text::shown;
@@ -17,6 +18,7 @@ const ADDRESS_END_CHARS: usize = 6;
 
 struct Writer<'a> {
     user: &'a User,
+    coin: &'a Coin,
     zone: Zone,
     host: &'a dyn Host,
     settings: &'a NoticeSettings,
@@ -27,10 +29,12 @@ pub(crate) fn message(
     service: &Service,
     user: &User,
     settings: &NoticeSettings,
+    coin: &Coin,
     notice: &Notice,
 ) -> Message {
     let writer = Writer {
         user,
+        coin,
         zone: Zone::named(&user.time_zone),
         host: &*service.host,
         settings,
@@ -46,10 +50,17 @@ pub(crate) fn message(
         lines.push("If you did not expect this, secure your account.".into());
     }
     let site = service.url.as_ref().map(|url| url.trim_end_matches('/'));
-    let link = site.map(|site| format!("{site}{}", links::path_of(notice)));
+    let named_coin = Some(coin).filter(|coin| !coin.params.id.is_default());
+    let coin_name = named_coin.map(|coin| coin.name.clone());
+    let link = site.map(|site| format!("{site}{}", links::path_of(notice, coin_name.as_deref())));
     // Restored books give a number again, but not at the same time.
     let id = (u128::from(notice.raised_at_ms) << 64 | u128::from(notice.id)).to_be_bytes();
-    let (kind, title) = (kind_name(notice.kind()), writer.title(notice));
+    let kind = kind_name(notice.kind());
+    // In front, because a long title is cut at its end.
+    let title = match named_coin {
+        Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notice)),
+        None => writer.title(notice),
+    };
     Message {
         unsubscribe_url: service
             .host
@@ -57,6 +68,7 @@ pub(crate) fn message(
             .filter(|_| !is_security),
         facts: notice.facts.iter().map(for_programs).collect(),
         more: notice.more,
+        coin: coin_name,
         ..Message::new(id, kind, &title, &lines.join("\n"), link.as_deref())
     }
 }
@@ -72,7 +84,7 @@ impl Writer<'_> {
         let are_over = notice.more == 0 && notice.facts.iter().all(|fact| fact.is_resolved);
         let are_banned = notice.more == 0 && notice.facts.iter().all(is_ban);
         match notice.kind() {
-            NoticeKind::PayoutSent => format!("{} paid", self.host.amount(notice.amount_atomic)),
+            NoticeKind::PayoutSent => format!("{} paid", self.amount(notice.amount_atomic)),
             NoticeKind::PayoutHeld => "Payouts on hold".into(),
             NoticeKind::PayoutFailed => "Payout failed".into(),
             NoticeKind::ThresholdChanged => "Minimum payout changed".into(),
@@ -97,10 +109,7 @@ impl Writer<'_> {
     /// None begins with a name, so that none is a formula where it is pasted.
     fn line(&self, fact: &Fact) -> String {
         let (at, since) = (self.zone.show(fact.time_ms), self.zone.show(fact.since_ms));
-        let (address, amount) = (
-            self.address(&fact.miner),
-            self.host.amount(fact.amount_atomic),
-        );
+        let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
         let who = match fact.worker {
             Some(_) => format!("Worker {} ({address})", name(fact)),
             None => format!("Group {}", name(fact)),
@@ -117,7 +126,7 @@ impl Writer<'_> {
                 format!("Paid {amount} to {address} on {at}.")
             }
             NoticeKind::PayoutSent => {
-                let transaction = self.host.transaction_url(text);
+                let transaction = self.host.transaction_url(self.coin, text);
                 let transaction = transaction.as_ref().unwrap_or(text);
                 format!("Paid {amount} to {address} on {at}. Transaction: {transaction}")
             }
@@ -165,6 +174,10 @@ impl Writer<'_> {
                 format!("A notification from {at} was not sent.")
             }
         }
+    }
+
+    fn amount(&self, atomic: u64) -> Amount {
+        self.coin.params.currency.amount(atomic)
     }
 
     fn address(&self, miner: &str) -> String {

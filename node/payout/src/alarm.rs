@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prometheus::IntGaugeVec;
@@ -150,9 +151,14 @@ pub struct Alarm {
     pub since_ms: u64,
 }
 
-/// The alarms of one control loop.
-pub(crate) struct Alarms {
-    standing: Mutex<BTreeMap<AlarmKind, (String, u64)>>,
+/// The detail and start of each active alarm, by kind and scope.
+type Standing = BTreeMap<(AlarmKind, u64), (String, u64)>;
+
+/// The alarms of one control loop, as one scope raises and clears them.
+pub struct Alarms {
+    standing: Arc<Mutex<Standing>>,
+    /// A payout's ID, so that one payout's progress does not clear another's alarm; 0 for the rest.
+    scope: u64,
     control_loop: &'static str,
     gauge: IntGaugeVec,
 }
@@ -165,17 +171,28 @@ impl Alarms {
                 .set(0);
         }
         Self {
-            standing: Mutex::default(),
+            standing: Arc::default(),
+            scope: 0,
             control_loop,
             gauge,
         }
+    }
+
+    /// The same alarms in another scope.
+    pub(crate) fn scoped(&self, scope: u64) -> Arc<Self> {
+        Arc::new(Self {
+            standing: self.standing.clone(),
+            scope,
+            control_loop: self.control_loop,
+            gauge: self.gauge.clone(),
+        })
     }
 
     /// Raises an alarm, or brings the particulars of a standing one up to date.
     pub(crate) fn raise(&self, kind: AlarmKind, detail: String, now_ms: u64) {
         let mut standing = self.standing.lock();
         let (old, _) = standing
-            .entry(kind)
+            .entry((kind, self.scope))
             .or_insert_with(|| (String::new(), now_ms));
         if *old != detail {
             tracing::error!(reconciler = self.control_loop, alarm = %kind, detail, "payout alarm");
@@ -187,28 +204,55 @@ impl Alarms {
     }
 
     pub(crate) fn clear(&self, kind: AlarmKind) {
-        if self.standing.lock().remove(&kind).is_some() {
-            tracing::info!(reconciler = self.control_loop, alarm = %kind, "payout alarm cleared");
-            self.gauge
-                .with_label_values(&[self.control_loop, kind.as_str()])
-                .set(0);
-        }
+        self.clear_where(|key| key == (kind, self.scope));
+    }
+
+    /// Clears every alarm of one scope.
+    pub(crate) fn clear_scope(&self, scope: u64) {
+        self.clear_where(|(_, other)| other == scope);
     }
 
     /// This node does not lead any more: what it saw is not its business now.
     pub(crate) fn clear_all(&self) {
-        for kind in AlarmKind::ALL {
-            self.clear(*kind);
+        self.clear_where(|_| true);
+    }
+
+    fn clear_where(&self, is_over: impl Fn((AlarmKind, u64)) -> bool) {
+        let mut standing = self.standing.lock();
+        let over: Vec<_> = standing
+            .keys()
+            .copied()
+            .filter(|key| is_over(*key))
+            .collect();
+        for key @ (kind, _) in over {
+            standing.remove(&key);
+            if standing.keys().all(|(other, _)| *other != kind) {
+                tracing::info!(reconciler = self.control_loop, alarm = %kind, "payout alarm cleared");
+                self.gauge
+                    .with_label_values(&[self.control_loop, kind.as_str()])
+                    .set(0);
+            }
         }
     }
 
-    pub(crate) fn list(&self) -> Vec<Alarm> {
-        let standing = self.standing.lock();
-        let alarm = |(kind, (detail, since_ms)): (&AlarmKind, &(String, u64))| Alarm {
-            kind: *kind,
-            detail: detail.clone(),
-            since_ms: *since_ms,
-        };
-        standing.iter().map(alarm).collect()
+    /// One alarm for each active kind, with the details of all scopes.
+    pub fn list(&self) -> Vec<Alarm> {
+        let mut alarms: Vec<Alarm> = Vec::new();
+        for ((kind, _), (detail, since_ms)) in self.standing.lock().iter() {
+            match alarms.last_mut().filter(|last| last.kind == *kind) {
+                Some(last) => {
+                    if !last.detail.contains(detail) {
+                        last.detail = format!("{}; {detail}", last.detail);
+                    }
+                    last.since_ms = last.since_ms.min(*since_ms);
+                }
+                None => alarms.push(Alarm {
+                    kind: *kind,
+                    detail: detail.clone(),
+                    since_ms: *since_ms,
+                }),
+            }
+        }
+        alarms
     }
 }

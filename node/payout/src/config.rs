@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use raftpool_chain::PeersNeeded;
 use raftpool_ledger::network::SAMPLE_BLOCKS_MAX;
 
 use crate::StartError;
@@ -28,9 +27,6 @@ pub struct PayoutConfig {
     pub sample_blocks: u64,
     /// Topoheights the daemon may be behind its best peer and still be believed.
     pub daemon_lag_max: u64,
-    /// Whether the daemon needs peers to be believed: alone on a branch, it calls its own blocks
-    /// stable.
-    pub peers_needed: PeersNeeded,
     /// Topoheights the wallet may be away from the daemon and still be used.
     pub wallet_lag_max: u64,
     /// Fee of a transaction in percent of the wallet's estimate, at least 100. The margin lets it in
@@ -73,7 +69,6 @@ impl Default for PayoutConfig {
             // Ten minutes.
             sample_blocks: 120,
             daemon_lag_max: 5,
-            peers_needed: PeersNeeded::Never,
             wallet_lag_max: 10,
             fee_signed_percent: 110,
             fee_headroom_percent: 125,

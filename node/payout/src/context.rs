@@ -9,13 +9,15 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 
 use crate::alarm::{AlarmKind, Alarms};
+use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
 use crate::obstacle::{Obstacle, with_causes};
-use crate::xelis::{Chain, Tip};
 use crate::{PayoutConfig, PayoutPoint, StepHook};
 
-pub(crate) struct Context {
-    pub(crate) config: PayoutConfig,
+/// What the control loops share.
+pub struct Context {
+    /// The configuration.
+    pub config: PayoutConfig,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) chain: Arc<Chain>,
@@ -126,7 +128,7 @@ impl Context {
         pool_address: &str,
         alarms: &Alarms,
     ) -> Result<(), Obstacle> {
-        let ours = self.chain.network.to_string();
+        let ours = self.chain.coin.network();
         let differs = if network != ours {
             Some(Obstacle::SettingsDiffer {
                 field: "network",

@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::status::Last;
 
 /// Compares the ledger with the chain and takes one step at a time.
-pub(crate) trait ControlLoop: Send + 'static {
+pub trait ControlLoop: Send + 'static {
     /// What a step leads to.
     type Step: Step;
 
@@ -31,7 +31,7 @@ pub(crate) trait ControlLoop: Send + 'static {
 }
 
 /// What one look of a control loop led to.
-pub(crate) trait Step: Clone + Display + PartialEq + Send + Sync + 'static {
+pub trait Step: Clone + Display + PartialEq + Send + Sync + 'static {
     /// Whether anything was changed, so that another look is worth while at once.
     fn has_acted(&self) -> bool;
 

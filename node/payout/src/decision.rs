@@ -3,8 +3,10 @@
 //! A payout is bound to a *slot*: what the chain lets one transaction use up. It rests on one rule of
 //! the chain: of all transactions with one slot, at most one executes. Hence the same stored bytes may
 //! be sent again and again, a further variant with the same slot can do no harm, and nothing but
-//! "executed at or below the stable topoheight" ends a payout. What a slot is, and how the chain tells
-//! of one, only the coin's side knows.
+//! "executed at or below the stable topoheight" ends a payout. A slot is a nonce or a
+//! wallet output.
+
+pub(crate) use raftpool_coin::payout::Execution;
 
 /// A slot at one place of the chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,15 +40,6 @@ impl SlotState {
     pub(crate) fn is_used_for_good(self) -> bool {
         self.stable == Slot::Used && self.is_consistent
     }
-}
-
-/// The block that executed a transaction.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Execution {
-    /// The block.
-    pub(crate) block_hash: [u8; 32],
-    /// Its position in the chain's order.
-    pub(crate) topoheight: u64,
 }
 
 /// What a synced daemon says of a payout's slot and transactions.

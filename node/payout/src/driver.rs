@@ -1,4 +1,4 @@
-//! Drives the open payout from its row in the ledger to its end, and opens the next one.
+//! Drives each open payout from its row in the ledger to its end, and opens the next one.
 //!
 //! Each step reads the row, gathers facts and does at most one thing, so that a process may die
 //! between any two of them: whoever leads next reads the same row and goes on. Nothing that this
@@ -9,86 +9,70 @@ mod abandoned;
 mod build;
 mod fee;
 pub(crate) mod insight;
+mod lanes;
 mod reservation;
 pub(crate) mod sent;
 mod signed;
 pub(crate) mod snapshot;
+mod solvency;
 mod standstill;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{PausePayouts, ReleasePayout, command::Body};
-use raftpool_ledger::text::xel;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 use tokio::time::Instant;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
+use crate::chain::PoolWallet;
+use crate::chain::slots::{NonceFacts, TakenSlot};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
-use crate::driver::build::Builds;
 use crate::driver::insight::Insight;
-use crate::driver::sent::SentLog;
+use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::driver::standstill::Standstill;
 use crate::obstacle::Obstacle;
 use crate::plan::suspicion::Suspicion;
 use crate::sightings::Sightings;
 use crate::status::PayoutStep;
-use crate::xelis::PoolWallet;
-use crate::xelis::slots::{NonceFacts, TakenSlot};
 
-pub(crate) struct PayoutDriver {
+/// The control loop of payouts.
+pub struct PayoutDriver {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
     memory: Memory,
+    /// The lane whose turn it is; `alarms` has the same scope.
+    lane: Lane,
     insight: Arc<Mutex<Insight>>,
 }
 
 /// Derived state: lost with the process or the leadership, and found out again.
 struct Memory {
-    /// Failed builds of the open payout.
-    builds: Builds,
-    /// What was sent, and what came back.
-    sent: SentLog,
     suspicion: Suspicion,
-    /// Looks at which a slot was found used by somebody else.
-    taken: Sightings<u64>,
     /// Looks at which the chain's next free slot was found too low.
     behind: Sightings<u64>,
     /// Looks at which the wallet did not cover what the pool owes.
     short: Sightings<()>,
-    /// Nothing new before this moment, and why.
-    retry: Option<(Instant, String)>,
-    /// What the chain says of the open payout's slot.
-    slot: Option<NonceFacts>,
     /// Abandoned payouts whose slot another transaction has used permanently.
     defunct: BTreeSet<u64>,
-    /// The newest estimate for a pending payout that does not move, and its time.
-    required_fee: Option<(Instant, Option<u64>)>,
-    /// The payout that was open at the newest look; 0: none.
-    open_id: u64,
-    /// For how long nothing has moved.
-    standstill: Standstill,
+    /// The lanes of open payouts between their turns.
+    lanes: BTreeMap<u64, Lane>,
+    /// The turn that acted last.
+    acted: Turn,
 }
 
 impl Memory {
     fn new(ctx: &Context) -> Self {
         Self {
-            builds: Builds::default(),
-            sent: SentLog::default(),
             suspicion: Suspicion::default(),
-            taken: Sightings::new(ctx.config.sighting_gap),
             behind: Sightings::new(ctx.config.sighting_gap),
             short: Sightings::new(ctx.config.sighting_gap),
-            retry: None,
-            slot: None,
             defunct: BTreeSet::new(),
-            required_fee: None,
-            open_id: 0,
-            standstill: Standstill::default(),
+            lanes: BTreeMap::new(),
+            acted: Turn::Opening,
         }
     }
 }
@@ -105,9 +89,11 @@ impl ControlLoop for PayoutDriver {
 }
 
 impl PayoutDriver {
-    pub(crate) fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
+    /// A driver that remembers nothing.
+    pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let memory = Memory::new(&ctx);
         Self {
+            lane: Lane::new(&ctx),
             ctx,
             alarms,
             memory,
@@ -116,33 +102,40 @@ impl PayoutDriver {
     }
 
     /// What others may see of its memory, as of the newest step.
-    pub(crate) fn insight(&self) -> Arc<Mutex<Insight>> {
+    pub fn insight(&self) -> Arc<Mutex<Insight>> {
         self.insight.clone()
     }
 
-    #[cfg(test)]
-    pub(crate) fn context(&self) -> Arc<Context> {
+    /// What it works with.
+    pub fn context(&self) -> Arc<Context> {
         self.ctx.clone()
     }
 
     async fn look(&mut self) -> PayoutStep {
         let Some(term) = self.ctx.leading_term() else {
             self.memory = Memory::new(&self.ctx);
+            self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();
             *self.insight.lock() = Insight::default();
             return PayoutStep::NotLeading;
         };
-        let step = self.step_as_leader(term).await;
+        let step = self.take_turns(term).await;
+        let lanes = self.memory.lanes.values().chain([&self.lane]);
         *self.insight.lock() = Insight {
             is_leading: true,
-            slot: self.memory.slot.clone(),
+            slots: lanes.filter_map(|lane| lane.slot.clone()).collect(),
+            defunct: self.memory.defunct.clone(),
             suspicion: self.memory.suspicion.clone(),
         };
         step
     }
 
-    async fn step_as_leader(&mut self, term: u64) -> PayoutStep {
-        let outcome = self.advance(term).await;
+    async fn take_turn(&mut self, term: u64, turn: Turn) -> PayoutStep {
+        let outcome = self.advance(term, turn).await;
+        self.conclude(outcome)
+    }
+
+    fn conclude(&mut self, outcome: Result<PayoutStep, Obstacle>) -> PayoutStep {
         self.watch_standstill(&outcome);
         match outcome {
             Ok(step) => step,
@@ -153,14 +146,16 @@ impl PayoutDriver {
         }
     }
 
-    async fn advance(&mut self, term: u64) -> Result<PayoutStep, Obstacle> {
+    async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, Obstacle> {
         let snapshot = self.read_ledger()?;
-        self.note_open(&snapshot);
-        if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {
-            return Ok(confirmed);
-        }
-        if snapshot.open.is_none() {
-            self.check_due(&snapshot)?;
+        self.note_open(turn.payout(&snapshot));
+        if !matches!(turn, Turn::Payout(_)) {
+            if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {
+                return Ok(confirmed);
+            }
+            if turn.payout(&snapshot).is_none() {
+                self.check_due(&snapshot)?;
+            }
         }
         // What was read so far only told whether to go on; now the row itself must be current.
         self.ctx.linearize().await?;
@@ -168,8 +163,11 @@ impl PayoutDriver {
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
         self.ctx
             .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
-        match &snapshot.open {
-            None => self.reserve(&snapshot, term).await,
+        match turn.payout(&snapshot) {
+            None => match turn {
+                Turn::Payout(id) => Err(Obstacle::Ended(id)),
+                Turn::Everything | Turn::Opening => self.reserve(&snapshot, term).await,
+            },
             Some(payout) if payout.status == PayoutStatus::Reserved => {
                 self.continue_reserved(&snapshot, payout, term).await
             }
@@ -191,22 +189,22 @@ impl PayoutDriver {
         let taken = i64::try_from(snapshot.taken_today_atomic).unwrap_or(i64::MAX);
         metrics.taken_today_atomic.set(taken);
         for state in ["none", "reserved", "awaiting_approval", "signed"] {
-            let is_state = i64::from(state == snapshot.state());
+            let is_state = i64::from(snapshot.has_state(state));
             metrics.state.with_label_values(&[state]).set(is_state);
         }
         Ok(snapshot)
     }
 
     /// Brings what is known of the open payout, and the call for an approval, up to date.
-    fn note_open(&mut self, snapshot: &LedgerSnapshot) {
-        let open_id = snapshot.open.as_ref().map(|payout| payout.id);
-        self.memory.open_id = open_id.unwrap_or(0);
+    fn note_open(&mut self, open: Option<&Payout>) {
+        let open_id = open.map(|payout| payout.id);
+        self.lane.open_id = open_id.unwrap_or(0);
         if open_id.is_none() {
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
         let is_open = |slot: &NonceFacts| Some(slot.payout_id) == open_id;
-        self.memory.slot = self.memory.slot.take().filter(is_open);
-        let Some(payout) = snapshot.open.as_ref().filter(|open| open.awaits_approval()) else {
+        self.lane.slot = self.lane.slot.take().filter(is_open);
+        let Some(payout) = open.filter(|open| open.awaits_approval()) else {
             return self.alarms.clear(AlarmKind::ApprovalWanted);
         };
         let debits: u128 = payout
@@ -217,7 +215,7 @@ impl PayoutDriver {
         let detail = format!(
             "payout {} of {} to {} payees is awaiting approval: approve or reject it",
             payout.id,
-            xel(debits),
+            self.ctx.chain.currency.amount(debits),
             payout.payees.len()
         );
         self.alarms
@@ -276,7 +274,7 @@ impl PayoutDriver {
         taken: TakenSlot,
     ) -> Result<PayoutStep, Obstacle> {
         let slot = taken.slot;
-        let seen = self.memory.taken.add(&slot);
+        let seen = self.lane.taken.add(&slot);
         if seen < self.ctx.config.foreign_sightings {
             return Err(Obstacle::SlotTaken { slot, seen });
         }
@@ -346,14 +344,14 @@ impl PayoutDriver {
 
     fn retry_later(&mut self, reason: String) {
         let at = Instant::now() + self.ctx.config.retry_interval;
-        self.memory.retry = Some((at, reason));
+        self.lane.retry = Some((at, reason));
     }
 
     fn check_retry(&mut self) -> Result<(), Obstacle> {
-        match &self.memory.retry {
+        match &self.lane.retry {
             Some((at, reason)) if Instant::now() < *at => Err(Obstacle::Retrying(reason.clone())),
             _ => {
-                self.memory.retry = None;
+                self.lane.retry = None;
                 Ok(())
             }
         }

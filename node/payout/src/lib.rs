@@ -1,7 +1,7 @@
 //! Leader duties around money: settle found blocks, and execute payouts exactly once.
 //!
 //! Three control loops compare the ledger with the chain and take one step at a time: the *block
-//! settler* brings found blocks to an end, the *payout driver* brings the open payout to an end and
+//! settler* brings found blocks to an end, the *payout driver* brings the open payouts to an end and
 //! opens the next one, and the *scanner* walks the stable blocks of the whole network, sums up what
 //! they pay in fees, and reports those that pay the pool without being in its books. They keep nothing
 //! that matters in memory: whoever leads continues from the ledger. So does a fourth, the
@@ -17,8 +17,8 @@
 //!    sent again; a further variant has the same slot. Nothing is given back once bytes exist.
 //! 4. No error and no "not found" is ever taken for an answer.
 //!
-//! What all this is on XELIS (a slot is a nonce of the pool's account) stands in `xelis`; nothing else
-//! here asks a daemon or a wallet.
+//! A slot is a nonce of the pool's account, or a wallet output. The service knows a coin only through the
+//! traits of [`raftpool_coin::payout`].
 //!
 //! This crate does not read clocks, files or the environment, and holds no keys: the wallet builds
 //! and signs, the daemons send.
@@ -31,8 +31,14 @@ mod decision;
 mod driver;
 mod plan;
 mod pps_reserve;
+mod scanner;
 mod settler;
-mod xelis;
+
+// What is asked of the chain and the wallet.
+mod chain;
+mod past_recipients;
+mod reconciliation;
+mod surplus;
 
 // How it is kept going, watched and asked.
 mod alarm;
@@ -47,18 +53,19 @@ mod service;
 mod sightings;
 mod status;
 
+#[doc(hidden)]
+pub mod testing;
 #[cfg(test)]
 mod tests;
 
 pub use alarm::{Alarm, AlarmKind};
+pub use chain::slots::NonceFacts;
 pub use config::PayoutConfig;
+pub use past_recipients::PastRecipient;
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};
 pub use point::{PayoutPoint, StepHook, UnknownPoint};
 pub use queries::PayoutQueries;
+pub use reconciliation::Reconciliation;
 pub use service::{PayoutParts, PayoutService, StartError};
 pub use settler::Payment;
 pub use status::{BlockStep, Last, PayoutStep, ScanStep, ServiceStatus};
-pub use xelis::PeerWallets;
-pub use xelis::past_recipients::PastRecipient;
-pub use xelis::reconciliation::Reconciliation;
-pub use xelis::slots::NonceFacts;

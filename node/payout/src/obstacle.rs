@@ -4,7 +4,8 @@
 use std::error::Error;
 
 use raftpool_ledger::Rejection;
-use raftpool_ledger::text::{duration, xel};
+use raftpool_ledger::coin::Currency;
+use raftpool_ledger::text::duration;
 
 /// What stands in the way of the next action.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -26,23 +27,36 @@ pub(crate) enum Obstacle {
     #[error("no balance has reached the payout threshold")]
     NothingPayable,
     #[error("no payable balance is large enough to justify its part of the network fee ({} in \
-        total)", xel(*.fee_atomic))]
-    FeesTooHigh { fee_atomic: u64 },
+        total)", .currency.amount(*.fee_atomic))]
+    FeesTooHigh { fee_atomic: u64, currency: Currency },
     #[error(
         "only {} of the daily payout limit of {} remains, which is too little for a payout: the \
-         limit resets at midnight UTC", xel(*.left_atomic), xel(*.limit_atomic)
+         limit resets at midnight UTC", .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
     )]
-    DailyLimit { left_atomic: u64, limit_atomic: u64 },
+    DailyLimit {
+        left_atomic: u64,
+        limit_atomic: u64,
+        currency: Currency,
+    },
     #[error(
         "the pool pays the network fee, but its fee balance of {} does not cover {}: wait for more \
          blocks, or let miners pay the fee (network_fee_payer)",
-        xel(*.pool_fees_atomic),
-        xel(*.budget_atomic)
+        .currency.amount(*.pool_fees_atomic),
+        .currency.amount(*.budget_atomic)
     )]
     PoolFeesTooLow {
         budget_atomic: u64,
         pool_fees_atomic: u128,
+        currency: Currency,
     },
+    #[error("{0} payouts are open, which is the limit")]
+    OpenLimit(usize),
+    #[error("payout {0} has ended")]
+    Ended(u64),
+    #[error("the wallet's funds are locked or reserved for open payouts")]
+    FundsLocked,
+    #[error("the daemon is at height {ours}, but the payout was reserved at {reserved}")]
+    BelowReservation { ours: u64, reserved: u64 },
     #[error("payout {payout_id} is awaiting operator approval")]
     AwaitApproval { payout_id: u64 },
     #[error(
@@ -66,12 +80,13 @@ pub(crate) enum Obstacle {
     DaemonsDisagree { daemon: String, detail: String },
     #[error(
         "the daemon reports a reward of {} for block {block}, but the maximum block reward is \
-         {}", xel(*.reward_atomic), xel(*.max_atomic)
+         {}", .currency.amount(*.reward_atomic), .currency.amount(*.max_atomic)
     )]
     ImplausibleReward {
         block: String,
         reward_atomic: u64,
         max_atomic: u64,
+        currency: Currency,
     },
     #[error("the daemon has pruned all blocks below topoheight {pruned}: {detail}")]
     Pruned { pruned: u64, detail: String },
@@ -89,14 +104,15 @@ pub(crate) enum Obstacle {
     WalletMoved,
     #[error(
         "the wallet holds {}, including {} from unsettled blocks, but the pool owes {}",
-        xel(*.balance_atomic),
-        xel(*.unsettled_atomic),
-        xel(*.owed_atomic)
+        .currency.amount(*.balance_atomic),
+        .currency.amount(*.unsettled_atomic),
+        .currency.amount(*.owed_atomic)
     )]
     Insolvent {
         balance_atomic: u64,
         unsettled_atomic: u64,
         owed_atomic: u128,
+        currency: Currency,
     },
     #[error(
         "the nonce is not stable yet: {top} at the chain tip, {stable} at the stable topoheight"
@@ -121,12 +137,13 @@ pub(crate) enum Obstacle {
     Pending(String),
     #[error(
         "{tx} pays a fee of {}, but the base fee has risen and blocks now require {}; daemons do \
-         not replace a pending transaction", xel(*.fee_atomic), xel(*.required_atomic)
+         not replace a pending transaction", .currency.amount(*.fee_atomic), .currency.amount(*.required_atomic)
     )]
     Underpriced {
         tx: String,
         fee_atomic: u64,
         required_atomic: u64,
+        currency: Currency,
     },
     #[error("{tx} was sent; response: {answer}")]
     AwaitResend { tx: String, answer: String },
@@ -152,6 +169,9 @@ impl Obstacle {
                 | Self::NoSettings
                 | Self::NotDue(_)
                 | Self::NothingPayable
+                | Self::OpenLimit(_)
+                | Self::Ended(_)
+                | Self::FundsLocked
                 | Self::FeesTooHigh { .. }
                 | Self::DailyLimit { .. }
                 | Self::PoolFeesTooLow { .. }

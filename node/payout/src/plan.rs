@@ -7,24 +7,25 @@
 //! sent, and not who is paid: a balance too small for its part of the fee waits also when the pool
 //! bears it, or dust would eat the pool's fees.
 
+pub(crate) mod claims;
 pub(crate) mod fees;
 pub(crate) mod simulation;
 pub(crate) mod suspicion;
 
+use raftpool_coin::payout::{Input, InputRequest, Selection};
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::settings::is_fee_borne_by_pool;
 use raftpool_ledger::view::LedgerView;
 
+use crate::chain::{NoEstimate, PoolWallet};
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
+use crate::plan::claims::Claims;
 use crate::plan::fees::{FeeLimits, FeeShares, fee_budget_atomic, share_fee};
 use crate::plan::suspicion::Suspicion;
-use crate::xelis::{NoEstimate, PoolWallet};
-
-/// Most destinations of one transaction on the chain.
-const PAYEES_CHAIN_MAX: usize = 255;
 
 /// What the ledger allows the next payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,29 +38,34 @@ pub(crate) struct Rules {
     pub(crate) daily_limit_atomic: u64,
     pub(crate) is_fee_borne_by_pool: bool,
     pub(crate) pool_fees_atomic: u128,
+    pub(crate) currency: Currency,
 }
 
 impl Rules {
-    pub(crate) fn of(settings: &Settings, snapshot: &LedgerSnapshot) -> Self {
-        let payees_max = usize::try_from(settings.payout_payees_max).unwrap_or(PAYEES_CHAIN_MAX);
+    pub(crate) fn of(settings: &Settings, snapshot: &LedgerSnapshot, params: CoinParams) -> Self {
         let limit = settings.payout_daily_limit_atomic;
         Self {
             threshold_atomic: settings.payout_threshold_atomic.max(1),
-            payees_max: payees_max.clamp(1, PAYEES_CHAIN_MAX),
+            payees_max: settings.payout_payees_max.min(params.payees_max).max(1) as usize,
             left_today_atomic: (limit > 0)
                 .then(|| limit.saturating_sub(snapshot.taken_today_atomic)),
             daily_limit_atomic: limit,
             is_fee_borne_by_pool: is_fee_borne_by_pool(settings),
             pool_fees_atomic: snapshot.accounts.pool_fees_atomic(),
+            currency: params.currency,
         }
     }
 }
 
 /// A payout that could be reserved.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, Default, PartialEq)]
 pub(crate) struct Planned {
     pub(crate) payees: Vec<Payee>,
     pub(crate) pool_fee_budget_atomic: u64,
+    /// Empty on a chain with nonces.
+    pub(crate) inputs: Vec<Input>,
+    /// Whether payable balances were left out for lack of room or of spendable funds.
+    pub(crate) continues_round: bool,
 }
 
 /// Plans with what this node suspects; it may find an address that no transaction can pay, which
@@ -75,16 +81,28 @@ impl Planner<'_> {
     /// # Errors
     /// When nobody may be paid now, with the reason.
     pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
-        let mut found = match self.suspects(rules)? {
-            Some(suspects) => suspects,
-            None => self.largest(rules)?,
+        Ok(self.choose(rules, &Claims::default())?.0)
+    }
+
+    /// The candidates, and whether others were left out for lack of room.
+    fn choose(
+        &mut self,
+        rules: &Rules,
+        claims: &Claims,
+    ) -> Result<(Vec<(String, u64)>, bool), Obstacle> {
+        let (mut found, is_searching) = match self.suspects(rules, claims)? {
+            Some(suspects) => (suspects, true),
+            None => (self.largest(rules, claims)?, false),
         };
-        found.truncate(self.ctx.chain.fitting_into_transaction(&found));
+        let payable = found.len();
+        found.truncate(rules.payees_max);
+        found.truncate(self.ctx.chain.coin.fitting_into_transaction(&found));
+        let has_more = is_searching || found.len() < payable || !claims.payees.is_empty();
         if found.is_empty() {
             return Err(Obstacle::NothingPayable);
         }
         let Some(left_atomic) = rules.left_today_atomic else {
-            return Ok(found);
+            return Ok((found, has_more));
         };
         let fitting = self.ctx.read(|view| {
             fit_into_day(found, left_atomic, |address| {
@@ -97,14 +115,20 @@ impl Planner<'_> {
             return Err(Obstacle::DailyLimit {
                 left_atomic,
                 limit_atomic,
+                currency: rules.currency,
             });
         }
-        Ok(fitting)
+        Ok((fitting, has_more))
     }
 
     /// Half of the suspects that may be paid; none when there are no such.
-    fn suspects(&mut self, rules: &Rules) -> Result<Option<Vec<(String, u64)>>, Obstacle> {
-        let suspects = self.suspicion.suspects();
+    fn suspects(
+        &mut self,
+        rules: &Rules,
+        claims: &Claims,
+    ) -> Result<Option<Vec<(String, u64)>>, Obstacle> {
+        let mut suspects = self.suspicion.suspects();
+        suspects.retain(|address| !claims.payees.contains(address));
         if suspects.is_empty() {
             return Ok(None);
         }
@@ -127,17 +151,27 @@ impl Planner<'_> {
         Ok(Some(found))
     }
 
-    fn largest(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
+    /// The largest payable balances: more than fit into a payout, if there are that many.
+    fn largest(&mut self, rules: &Rules, claims: &Claims) -> Result<Vec<(String, u64)>, Obstacle> {
         let left_out = self.suspicion.left_out().map_or(0, |(payees, _)| payees);
-        let limit = rules.payees_max + left_out + 1;
-        let mut found = self
-            .ctx
-            .read(|view| view.payable(rules.threshold_atomic, limit))?;
-        let pool = self.ctx.chain.pool();
-        // What the pool earned itself stays in its balance: the wallet cannot pay itself.
-        found.retain(|(address, _)| address != pool && !self.suspicion.is_left_out(address));
-        found.truncate(rules.payees_max);
-        Ok(found)
+        let mut limit = rules.payees_max + left_out + claims.payees.len() + 2;
+        let coin = &self.ctx.chain.coin;
+        loop {
+            let mut found = self
+                .ctx
+                .read(|view| view.payable(rules.threshold_atomic, limit))?;
+            let is_complete = found.len() < limit;
+            // What the pool earned itself stays in its balance: the wallet cannot pay itself.
+            found.retain(|(address, _)| {
+                !coin.is_pool(address) && !self.suspicion.is_left_out(address)
+            });
+            found.retain(|(address, _)| !claims.payees.contains(address));
+            if is_complete || found.len() > rules.payees_max {
+                return Ok(found);
+            }
+            // The pool's address may have any number of forms, which must not hide other balances.
+            limit = limit.saturating_mul(2);
+        }
     }
 
     /// The next payout, with a fee budget that the wallet's estimate fits into.
@@ -149,6 +183,81 @@ impl Planner<'_> {
         &mut self,
         rules: &Rules,
         wallet: &PoolWallet,
+        attempts: &[Claims],
+    ) -> Result<Planned, Obstacle> {
+        let mut planned = Err(Obstacle::NothingPayable);
+        for claims in attempts {
+            planned = self.plan_within(rules, wallet, claims).await;
+            if !matches!(
+                planned,
+                Err(Obstacle::FundsLocked | Obstacle::NothingPayable)
+            ) {
+                break;
+            }
+        }
+        planned
+    }
+
+    async fn plan_within(
+        &mut self,
+        rules: &Rules,
+        wallet: &PoolWallet,
+        claims: &Claims,
+    ) -> Result<Planned, Obstacle> {
+        let (mut candidates, mut has_more) = self.choose(rules, claims)?;
+        let mut inputs = Vec::new();
+        // Each round has either more inputs, which raise the fee, or a smaller total.
+        loop {
+            let chosen = candidates.len();
+            let planned = self.price(rules, wallet, &mut candidates, &inputs).await?;
+            if !self.ctx.chain.has_outputs() {
+                return Ok(planned);
+            }
+            // The balances after one that is too small for its fee are smaller still.
+            has_more &= candidates.len() == chosen;
+            let budget_atomic = planned.pool_fee_budget_atomic;
+            let debits = candidates.iter().map(|(_, amount)| *amount);
+            let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);
+            let request = InputRequest {
+                amount_atomic,
+                anchor: claims.anchor,
+                taken: &claims.inputs,
+            };
+            match wallet.select_inputs(request).await? {
+                Selection::Inputs(more) if more.len() > inputs.len() => inputs = more,
+                Selection::Inputs(inputs) => {
+                    return Ok(Planned {
+                        inputs,
+                        continues_round: has_more,
+                        ..planned
+                    });
+                }
+                Selection::Short { spendable_atomic } => {
+                    let left_atomic = spendable_atomic.saturating_sub(budget_atomic);
+                    candidates = self.ctx.read(|view| {
+                        fit_into_day(candidates, left_atomic, |address| {
+                            Ok(view
+                                .terms(address)?
+                                .threshold_atomic
+                                .max(rules.threshold_atomic))
+                        })
+                    })?;
+                    if candidates.is_empty() || spendable_atomic >= amount_atomic {
+                        return Err(Obstacle::FundsLocked);
+                    }
+                    has_more = true;
+                }
+            }
+        }
+    }
+
+    /// Shares the fee, and removes the candidates that cannot be paid or cannot afford it.
+    async fn price(
+        &mut self,
+        rules: &Rules,
+        wallet: &PoolWallet,
+        candidates: &mut Vec<(String, u64)>,
+        inputs: &[Input],
     ) -> Result<Planned, Obstacle> {
         let limits = FeeLimits {
             headroom_percent: self.ctx.config.fee_headroom_percent,
@@ -159,10 +268,9 @@ impl Planner<'_> {
                 false => u128::MAX,
             },
         };
-        let mut candidates = self.candidates(rules)?;
         let mut fee_atomic = 0;
         while !candidates.is_empty() {
-            fee_atomic = match wallet.estimate(&candidates).await {
+            fee_atomic = match wallet.estimate(candidates, inputs).await {
                 Ok(fee_atomic) => fee_atomic,
                 Err(NoEstimate::Wallet(obstacle)) => return Err(obstacle),
                 Err(NoEstimate::Payee { place, reason }) => {
@@ -172,12 +280,15 @@ impl Planner<'_> {
                     continue;
                 }
             };
-            match share_fee(&candidates, fee_atomic, limits) {
+            match share_fee(candidates, fee_atomic, limits) {
                 FeeShares::Pay(payees) => return bear(rules, payees),
                 FeeShares::Fewer(keep) => candidates.truncate(keep),
             }
         }
-        Err(Obstacle::FeesTooHigh { fee_atomic })
+        Err(Obstacle::FeesTooHigh {
+            fee_atomic,
+            currency: rules.currency,
+        })
     }
 }
 
@@ -226,7 +337,7 @@ fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
     if !rules.is_fee_borne_by_pool {
         return Ok(Planned {
             payees,
-            pool_fee_budget_atomic: 0,
+            ..Planned::default()
         });
     }
     let budget_atomic = fee_budget_atomic(&payees);
@@ -234,6 +345,7 @@ fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
         return Err(Obstacle::PoolFeesTooLow {
             budget_atomic,
             pool_fees_atomic: rules.pool_fees_atomic,
+            currency: rules.currency,
         });
     }
     for payee in &mut payees {
@@ -242,6 +354,7 @@ fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
     Ok(Planned {
         payees,
         pool_fee_budget_atomic: budget_atomic,
+        ..Planned::default()
     })
 }
 
@@ -281,6 +394,7 @@ mod tests {
             left_today_atomic: Some(1),
             daily_limit_atomic: 1_000,
             is_fee_borne_by_pool: false,
+            currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic: 0,
         };
         let least = [0, 99, 500, 1_001].map(|own| least_part(&rules, own));
@@ -300,6 +414,7 @@ mod tests {
             left_today_atomic: None,
             daily_limit_atomic: 0,
             is_fee_borne_by_pool: true,
+            currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic,
         };
         let planned = bear(&rules(40), payees.clone()).unwrap();

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::chain::slots::NonceFacts;
 use crate::context::Context;
 use crate::driver::insight::Insight;
+use crate::past_recipients::{PastRecipient, past_recipients};
 use crate::plan::simulation::{Simulation, simulate};
+use crate::reconciliation::{Reconciliation, find};
 use crate::settler::{Payment, payment};
-use crate::xelis::past_recipients::{PastRecipient, past_recipients};
-use crate::xelis::reconciliation::{Reconciliation, find};
-use crate::xelis::slots::NonceFacts;
-use crate::xelis::surplus::surplus_atomic;
+use crate::surplus::surplus_atomic;
 
 /// Answers questions about payouts that the ledger alone cannot answer.
 #[derive(Clone)]
@@ -25,10 +25,20 @@ impl PayoutQueries {
         Self { ctx, insight }
     }
 
-    /// What the chain says of the open payout's nonce; nothing unless this node leads and has
+    /// What the chain says of the oldest signed payout's nonce; nothing unless this node leads and has
     /// looked at a signed payout.
     pub fn nonce(&self) -> Option<NonceFacts> {
-        self.insight.lock().slot.clone()
+        self.insight.lock().slots.first().cloned()
+    }
+
+    /// The same for any open payout.
+    pub fn nonce_of(&self, payout_id: u64) -> Option<NonceFacts> {
+        let insight = self.insight.lock();
+        insight
+            .slots
+            .iter()
+            .find(|it| it.payout_id == payout_id)
+            .cloned()
     }
 
     /// What a payout run would do now. Nothing is proposed; the wallet is asked for an estimate.
@@ -88,7 +98,7 @@ impl PayoutQueries {
         let block = self.ctx.chain.block(hash).await;
         let block = block.map_err(|obstacle| obstacle.to_string())?;
         let block = block.ok_or("the daemon does not know the block")?;
-        Ok((block.timestamp_ms, block.difficulty.to_be_bytes_trimmed()))
+        Ok((block.timestamp_ms, block.difficulty))
     }
 
     /// The topoheight up to which this node has looked for blocks of the pool that the books do not

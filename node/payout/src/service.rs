@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prometheus::Registry;
-use raftpool_chain::{Address, Network, PayoutDaemon, Wallet};
+use raftpool_coin::payout::PayoutCoin;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
+use crate::chain::Chain;
+use crate::chain::wallet_watch::WalletWatch;
 use crate::context::Context;
 use crate::control_loop::Running;
 use crate::credits::{CreditRunner, CreditStep};
 use crate::driver::PayoutDriver;
 use crate::metrics::Metrics;
 use crate::queries::PayoutQueries;
+use crate::scanner::Scanner;
 use crate::settler::BlockSettler;
 use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
-use crate::xelis::scanner::Scanner;
-use crate::xelis::wallet_watch::WalletWatch;
-use crate::xelis::{Chain, PeerWallets, WalletFailures};
 use crate::{PayoutConfig, StepHook};
 
 /// Everything the service works with.
@@ -27,16 +27,8 @@ pub struct PayoutParts {
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time.
     pub clock: Arc<dyn Clock>,
-    /// The daemons, as one.
-    pub daemons: Arc<dyn PayoutDaemon>,
-    /// This node's wallet of the pool, if it has one.
-    pub wallet: Option<Arc<dyn Wallet>>,
-    /// The other nodes' wallets, which pay while that one is missing or fails.
-    pub peer_wallets: PeerWallets,
-    /// The address that blocks pay to and payouts are made from.
-    pub pool_address: Address,
-    /// The network all of it must be on.
-    pub network: Network,
+    /// The chain and the wallets.
+    pub coin: PayoutCoin,
     /// Where the metrics are registered.
     pub registry: Registry,
     /// Called around every externally visible action.
@@ -138,34 +130,16 @@ impl PayoutService {
 }
 
 impl Context {
-    pub(crate) fn new(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
+    /// Checks the configuration and registers the metrics.
+    pub fn new(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
         config.validate()?;
         let metrics = Metrics::register(&parts.registry)?;
-        let PayoutParts {
-            cluster,
-            clock,
-            daemons,
-            wallet,
-            peer_wallets,
-            pool_address,
-            network,
-            ..
-        } = parts;
-        let hook = parts.step_hook;
         Ok(Self {
-            chain: Arc::new(Chain {
-                daemons,
-                wallet,
-                peer_wallets,
-                wallet_failures: WalletFailures::default(),
-                pool_address,
-                network,
-                config: config.clone(),
-            }),
+            chain: Arc::new(Chain::new(parts.coin, config.clone())),
             config,
-            cluster,
-            clock,
-            hook,
+            cluster: parts.cluster,
+            clock: parts.clock,
+            hook: parts.step_hook,
             metrics,
             looked_up_to: Mutex::default(),
         })

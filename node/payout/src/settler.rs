@@ -17,19 +17,20 @@ use raftpool_ledger::view::Block;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
+use crate::chain::Tip;
+use crate::chain::blocks::{BlockFate, Rules};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
 use crate::obstacle::Obstacle;
 use crate::settler::look::Look;
 use crate::sightings::Sightings;
 use crate::status::BlockStep;
-use crate::xelis::Tip;
-use crate::xelis::blocks::{BlockFate, Rules};
 
 pub use payment::Payment;
 pub(crate) use payment::payment;
 
-pub(crate) struct BlockSettler {
+/// The control loop of found blocks.
+pub struct BlockSettler {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
     missing: Sightings<[u8; 32]>,
@@ -58,7 +59,8 @@ impl ControlLoop for BlockSettler {
 }
 
 impl BlockSettler {
-    pub(crate) fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
+    /// A settler that remembers nothing.
+    pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let missing = Sightings::new(ctx.config.sighting_gap);
         Self {
             ctx,
@@ -108,7 +110,7 @@ impl BlockSettler {
                     return self.settle(block, amount_atomic, topoheight).await;
                 }
                 Ok(BlockFate::Orphan { reason }) => return self.orphan(block, reason).await,
-                Ok(fate) => look.note(block, &fate),
+                Ok(fate) => look.note(block, &fate, self.ctx.chain.currency),
                 Err(obstacle) => look.fail(obstacle),
             }
         }
@@ -184,6 +186,7 @@ impl BlockSettler {
         Ok(BlockStep::Settled {
             hash,
             amount_atomic,
+            currency: self.ctx.chain.currency,
         })
     }
 

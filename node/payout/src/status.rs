@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raftpool_ledger::text::xel;
+use raftpool_ledger::coin::Currency;
 
 use crate::Alarm;
 use crate::control_loop::Step;
@@ -27,6 +27,8 @@ pub enum BlockStep {
         hash: String,
         /// What the chain paid.
         amount_atomic: u64,
+        /// The currency of the amount.
+        currency: Currency,
     },
     /// Some more miners got their part of a settled block.
     Distributed {
@@ -62,7 +64,8 @@ impl fmt::Display for BlockStep {
             Self::Settled {
                 hash,
                 amount_atomic,
-            } => write!(f, "settled {hash}: {}", xel(*amount_atomic)),
+                currency,
+            } => write!(f, "settled {hash}: {}", currency.amount(*amount_atomic)),
             Self::Distributed { hash } => write!(f, "distributed part of {hash}"),
             Self::Orphaned { hash, reason } => write!(f, "orphaned {hash}: {reason}"),
         }
@@ -190,6 +193,8 @@ pub enum ScanStep {
         hash: String,
         /// What the chain paid for it.
         amount_atomic: u64,
+        /// The currency of the amount.
+        currency: Currency,
     },
     /// An orphaned block is followed again, because the chain pays it.
     Reopened {
@@ -204,6 +209,8 @@ pub enum ScanStep {
         last_topoheight: u64,
         /// The fees of its blocks.
         fees_atomic: u64,
+        /// The currency of the amount.
+        currency: Currency,
     },
 }
 
@@ -239,16 +246,22 @@ impl fmt::Display for ScanStep {
             Self::Reported {
                 hash,
                 amount_atomic,
-            } => write!(f, "reported stray block {hash}: {}", xel(*amount_atomic)),
+                currency,
+            } => write!(
+                f,
+                "reported stray block {hash}: {}",
+                currency.amount(*amount_atomic)
+            ),
             Self::Reopened { hash } => write!(f, "reopened orphaned block {hash}"),
             Self::Published {
                 first_topoheight,
                 last_topoheight,
                 fees_atomic,
+                currency,
             } => write!(
                 f,
                 "published {} in fees for topoheights {first_topoheight} to {last_topoheight}",
-                xel(*fees_atomic)
+                currency.amount(*fees_atomic)
             ),
         }
     }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
 use raftpool_api::dto::admin::Verified;
 use raftpool_api::{BackupMade, paths};
@@ -16,7 +16,7 @@ use super::examples;
 use crate::admin_client::{AdminClient, is_not_running};
 use crate::config::{BackupSection, Config, environment};
 use crate::recovery::{
-    founding, identity_of, new_identity, options, tell_what_comes_next, write_as_owner,
+    founding, identity_of, new_identity, options, other_pool, tell_what_comes_next, write_as_owner,
 };
 use crate::system::now_ms;
 use crate::words::{chain_of, duration};
@@ -182,9 +182,12 @@ fn verify(path: &Path) -> anyhow::Result<ExitCode> {
 
 fn restore(config: &Config, path: &Path) -> anyhow::Result<()> {
     write_as_owner(&config.raw.node.data_directory)?;
-    let (info, (settings, violations)) = verify_backup(path, |state| {
+    let (info, (mismatch, violations)) = verify_backup(path, |state| {
         let view = LedgerView::new(state);
-        Ok((view.settings()?, Verified::read(&view)?.violations))
+        Ok((
+            other_pool(config, &view)?,
+            Verified::read(&view)?.violations,
+        ))
     })?;
     ensure!(
         violations.is_empty(),
@@ -192,19 +195,8 @@ fn restore(config: &Config, path: &Path) -> anyhow::Result<()> {
         path.display(),
         violations.join("; ")
     );
-    if let Some(settings) = settings {
-        let (network, address) = (
-            config.raw.pool.network.to_string(),
-            &config.raw.pool.address,
-        );
-        ensure!(
-            settings.network == network && settings.pool_address == *address,
-            "cannot restore {}: it is a backup of another pool ({} on {}), but pool.address is \
-             {address} on {network}",
-            path.display(),
-            settings.pool_address,
-            settings.network,
-        );
+    if let Some(mismatch) = mismatch {
+        bail!("cannot restore {}: {mismatch}", path.display());
     }
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
@@ -218,6 +210,6 @@ fn restore(config: &Config, path: &Path) -> anyhow::Result<()> {
         directory.display(),
         info.index
     );
-    tell_what_comes_next(identity);
+    tell_what_comes_next(config, identity);
     Ok(())
 }

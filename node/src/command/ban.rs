@@ -15,13 +15,15 @@ use serde_json::json;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::system::{now_ms, user_name};
 use crate::words::{counted, duration};
 
 /// Add, list and lift bans
 ///
 /// When most shares of a worker are invalid, the node that receives them bans the worker
-/// temporarily on all nodes. An abusive IP address is blocked only by the node that detects it.
+/// temporarily on all nodes. An abusive IP address is blocked only by the node that detects it. Each
+/// coin has its own bans.
 ///
 /// These commands connect to the running node that the configuration file describes, through the
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
@@ -78,17 +80,18 @@ pub(crate) struct LiftArgs {
     reason: Option<String>,
 }
 
-pub(super) async fn execute(command: &BanCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow::Result<ExitCode> {
     match command {
-        BanCommand::Add(args) => add(args).await?,
-        BanCommand::List(args) => list(args).await?,
-        BanCommand::Lift(args) => lift(args).await?,
+        BanCommand::Add(args) => add(args, option).await?,
+        BanCommand::List(args) => list(args, option).await?,
+        BanCommand::Lift(args) => lift(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(args: &LookArgs) -> anyhow::Result<()> {
+async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?;
     match args.output {
         OutputFormat::Text => print!("{}", ban_listing(&all.value, now_ms())),
@@ -113,8 +116,9 @@ async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
     Ok(answer)
 }
 
-async fn add(args: &AddArgs) -> anyhow::Result<()> {
+async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let is_network = ip_of(&args.target).is_some();
     let request = BanRequest {
         author: user_name(),
@@ -130,11 +134,16 @@ async fn add(args: &AddArgs) -> anyhow::Result<()> {
     if let Some(warning) = imposed.warning {
         eprintln!("warning: {warning}");
     }
+    if is_network && client.coins().await.is_ok_and(|coins| coins.len() > 1) {
+        let name = &client.coin().name;
+        eprintln!("warning: the ban applies only to {name}; repeat it with --coin for other coins");
+    }
     Ok(())
 }
 
-async fn lift(args: &LiftArgs) -> anyhow::Result<()> {
+async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?.value;
     let request = LiftRequest {
         author: user_name(),
@@ -200,7 +209,7 @@ fn lifts_of_ip(
 
 /// Lifts the ban of one worker, or else that of the address and those of all its workers.
 fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift> {
-    let miner = args.address.to_lowercase();
+    let miner = spelling(all, &args.address);
     let mut request = blank.clone();
     request.miner = Some(miner.clone());
     let mut lifts = Vec::new();
@@ -217,6 +226,19 @@ fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift>
         lifts.push((request.clone(), whom));
     }
     lifts
+}
+
+/// An address as the bans spell it. Letter case cannot simply be dropped: some coins depend on it.
+fn spelling(all: &Bans, typed: &str) -> String {
+    let workers = all.bans.iter().map(|ban| ban.miner.as_str());
+    let broad = all.broad.iter().filter_map(|ban| ban.miner.as_deref());
+    let local = all
+        .of_this_node
+        .iter()
+        .filter_map(|ban| ban.miner.as_deref());
+    let mut banned = workers.chain(broad).chain(local);
+    let found = banned.find(|miner| miner.eq_ignore_ascii_case(typed));
+    found.unwrap_or(typed).to_owned()
 }
 
 /// The IP address in an argument that names an IP address or a network.
@@ -347,6 +369,8 @@ mod tests {
             ]),
         );
         assert_eq!(banned_workers(&all, "xel:a"), ["1", "3"]);
+        assert_eq!(spelling(&all, "XEL:B"), "xel:b");
+        assert_eq!(spelling(&all, "4AbC"), "4AbC");
         assert!(banned_workers(&all, "xel:c").is_empty());
     }
 

@@ -12,8 +12,10 @@ use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, S
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
+use crate::amount::TypedAmount;
 use crate::arguments::LookArgs;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::{now_ms, user_name};
 use crate::words::{ago, counted, plain};
 
@@ -84,9 +86,9 @@ pub(crate) struct ConfirmArgs {
     config: PathBuf,
     /// Block hash, as shown by the alarm
     hash: String,
-    /// Block reward including fees, with its unit ("2.5 XEL") or in atomic units
-    #[arg(long, value_name = "AMOUNT", value_parser = crate::amount::atomic)]
-    amount: u64,
+    /// Block reward including fees, with the coin's symbol ("2.5 XEL") or in atomic units
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    amount: TypedAmount,
     /// How you verified the amount: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -98,30 +100,35 @@ pub(crate) struct SimulateArgs {
     /// Which node to ask, and how to show the answer
     #[command(flatten)]
     look: LookArgs,
-    /// Block reward, in atomic units (1 XEL is 100000000) or with a unit, such as "2.5 XEL";
+    /// Block reward, in atomic units or with the coin's symbol, such as "2.5 XEL";
     /// defaults to the actual or expected reward of the latest block
-    #[arg(long, value_name = "AMOUNT", value_parser = crate::amount::atomic)]
-    amount: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    amount: Option<TypedAmount>,
     /// Maximum number of miners to show, in the order they joined the pool
     #[arg(long, value_name = "NUMBER", default_value_t = 100, value_parser = clap::value_parser!(u8).range(1..=100))]
     limit: u8,
 }
 
-pub(super) async fn execute(command: &BlockCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &BlockCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
-        BlockCommand::ListStray(args) => list(args).await?,
-        BlockCommand::Acknowledge(args) => acknowledge(args).await?,
-        BlockCommand::Distribute(args) => distribute::execute(args).await?,
-        BlockCommand::Discard(args) => discard(args).await?,
-        BlockCommand::Confirm(args) => confirm(args).await?,
-        BlockCommand::Simulate(args) => simulate(args).await?,
+        BlockCommand::ListStray(args) => list(args, option).await?,
+        BlockCommand::Acknowledge(args) => acknowledge(args, option).await?,
+        BlockCommand::Distribute(args) => distribute::execute(args, option).await?,
+        BlockCommand::Discard(args) => discard(args, option).await?,
+        BlockCommand::Confirm(args) => confirm(args, option).await?,
+        BlockCommand::Simulate(args) => simulate(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(args: &LookArgs) -> anyhow::Result<()> {
+async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let text = |answer: &At<StrayBlocks>| stray_listing(&answer.value, now_ms());
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
+    let text = |answer: &At<StrayBlocks>| stray_listing(&answer.value, now_ms(), coin);
     client.show(paths::STRAY_BLOCKS, args.output, text).await
 }
 
@@ -135,8 +142,9 @@ impl AcknowledgeArgs {
     }
 }
 
-async fn acknowledge(args: &AcknowledgeArgs) -> anyhow::Result<()> {
+async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     client
         .post(paths::ACKNOWLEDGE_BLOCK, &args.request())
         .await?;
@@ -144,8 +152,9 @@ async fn acknowledge(args: &AcknowledgeArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn discard(args: &AcknowledgeArgs) -> anyhow::Result<()> {
+async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     client.post(paths::DISCARD_BLOCK, &args.request()).await?;
     println!(
         "marked block {} as orphaned; no miner is credited for it",
@@ -154,32 +163,37 @@ async fn discard(args: &AcknowledgeArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn confirm(args: &ConfirmArgs) -> anyhow::Result<()> {
+async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
+    let amount_atomic = args.amount.atomic(coin.currency)?;
     let request = ConfirmRequest {
         author: user_name(),
         reason: args.reason.clone(),
         hash: args.hash.clone(),
-        amount_atomic: args.amount.into(),
+        amount_atomic: amount_atomic.into(),
     };
     client.post(paths::CONFIRM_BLOCK, &request).await?;
-    let paid = xel(args.amount);
-    println!("settled block {} and distributed {paid} XEL", args.hash);
+    let paid = coin.amount(amount_atomic);
+    println!("settled block {} and distributed {paid}", args.hash);
     Ok(())
 }
 
-async fn simulate(args: &SimulateArgs) -> anyhow::Result<()> {
+async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.look.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
     let mut question = paths::BLOCK_SIMULATION.with("limit", args.limit);
-    if let Some(amount) = args.amount {
-        question = question.with("amount_atomic", amount);
+    if let Some(amount) = &args.amount {
+        question = question.with("amount_atomic", amount.atomic(coin.currency)?);
     }
-    let text = |answer: &At<BlockProof>| block_simulation(&answer.value);
+    let text = |answer: &At<BlockProof>| block_simulation(&answer.value, coin);
     client.show(question, args.look.output, text).await
 }
 
 /// The stray blocks for people.
-fn stray_listing(answer: &StrayBlocks, now_ms: u64) -> String {
+fn stray_listing(answer: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
     let mut text = format!(
         "{} (paid to the pool but not in its ledger), {} unacknowledged\n",
         counted(answer.counts.kept, "stray block"),
@@ -189,10 +203,11 @@ fn stray_listing(answer: &StrayBlocks, now_ms: u64) -> String {
         // Writing to a string cannot fail.
         let _ = writeln!(
             text,
-            "  {} at topoheight {}: {} XEL, reported {}; {}",
+            "  {} at {} {}: {}, reported {}; {}",
             block.hash,
+            coin.height_name(),
             block.topoheight,
-            xel(block.amount_atomic),
+            coin.amount(block.amount_atomic),
             ago(block.reported_at_ms, now_ms),
             looked_at(block, now_ms),
         );
@@ -233,15 +248,15 @@ fn looked_at(block: &StrayBlock, now_ms: u64) -> String {
 }
 
 /// What a block would pay, for people.
-fn block_simulation(answer: &BlockProof) -> String {
+fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
     let mut lines = format!(
-        "a block of {} XEL found now would pay {} XEL in pool fees ({}.{:02} %) and {} XEL to \
+        "a block of {} found now would pay {} in pool fees ({}.{:02} %) and {} to \
          miners\n",
-        xel(answer.amount_atomic),
-        xel(answer.fee_atomic),
+        coin.amount(answer.amount_atomic),
+        coin.amount(answer.fee_atomic),
         answer.fee_bps / 100,
         answer.fee_bps % 100,
-        xel(answer.shared_atomic),
+        coin.amount(answer.shared_atomic),
     );
     if answer.parts.items.is_empty() {
         lines += "the PPLNS window is empty, so the finder would receive the whole reward\n";
@@ -250,15 +265,16 @@ fn block_simulation(answer: &BlockProof) -> String {
         // Writing to a string cannot fail.
         let _ = writeln!(
             lines,
-            "  {}: {} XEL for weight {} of {}",
+            "  {}: {} for weight {} of {}",
             part.miner,
-            xel(part.amount_atomic),
+            coin.amount(part.amount_atomic),
             part.weight,
             answer.weights_total,
         );
     }
     if answer.parts.next_after.is_some() {
-        lines += "more miners are not shown; /api/v1/window/shares lists all of them\n";
+        let path = coin.path("/api/v1/window/shares");
+        let _ = writeln!(lines, "more miners are not shown; {path} lists all of them");
     }
     lines
 }
@@ -293,7 +309,11 @@ mod tests {
              "acknowledged_by": "ot\u{1b}to", "reason": "old pool", "acknowledged_at_ms": 0},
         ]);
         assert_eq!(
-            stray_listing(&strays(Some(95), Some(100), 1, &blocks), 1_000_000),
+            stray_listing(
+                &strays(Some(95), Some(100), 1, &blocks),
+                1_000_000,
+                &PoolCoin::default()
+            ),
             format!(
                 "2 stray blocks (paid to the pool but not in its ledger), 1 unacknowledged\n\
                  \x20 {first} at topoheight 9: 1.50000000 XEL, reported 10 minutes ago; unacknowledged\n\
@@ -332,11 +352,14 @@ mod tests {
             "miner_number": 7, "miner": "xet:a", "weight": "3", "amount_atomic": "198000000",
         });
         assert_eq!(
-            block_simulation(&proof(&json!([part]), Some("7"))),
+            block_simulation(&proof(&json!([part]), Some("7")), &PoolCoin::default()),
             "a block of 2.00000000 XEL found now would pay 0.02100000 XEL in pool fees (1.05 %) \
              and 1.97900000 XEL to miners\n  xet:a: 1.98000000 XEL for weight 3 of 4\nmore miners \
              are not shown; /api/v1/window/shares lists all of them\n"
         );
-        assert!(block_simulation(&proof(&json!([]), None)).contains("window is empty"));
+        assert!(
+            block_simulation(&proof(&json!([]), None), &PoolCoin::default())
+                .contains("window is empty")
+        );
     }
 }

@@ -114,6 +114,13 @@ fn check(file: &Path) -> anyhow::Result<()> {
     if config.raw.wallet.is_none() {
         println!("note: no [wallet] section, so this node sends no payouts");
     }
+    for coin in config.coins().iter().skip(1) {
+        let (name, pool) = (&coin.kind.coin().name, &coin.sections.pool);
+        println!(
+            "it also mines {name} on {}, paying to {}",
+            pool.network, pool.address
+        );
+    }
     for doubt in config.doubts() {
         println!("warning: {doubt}");
     }

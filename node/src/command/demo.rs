@@ -4,10 +4,12 @@
 //! loopback as they would in production; the screen reads the public API of a node that lives.
 
 mod account;
+mod api;
 mod balancer;
 mod directory;
 mod incentives;
 mod mailbox;
+mod monero;
 mod network;
 mod operator;
 mod pool;
@@ -21,7 +23,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use raftpool_devnet::Dialect;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -93,10 +95,14 @@ pub(crate) struct DemoRunArgs {
     /// Start from scratch: remove the files of earlier runs from the directory
     #[arg(long)]
     fresh: bool,
+    /// Coins to mine: xelis, or xelis,monero. Monero needs monerod and monero-wallet-rpc, and stays
+    /// in the pool until --fresh
+    #[arg(long, value_name = "COINS", value_delimiter = ',', value_parser = coin, default_value = "xelis")]
+    coins: Vec<DemoCoin>,
     /// CPU usage of each of the three miners, in percent of one core
     #[arg(long, value_name = "PERCENT", default_value_t = 40, value_parser = clap::value_parser!(u8).range(1..=100))]
     load: u8,
-    /// Exit after this many payouts have been confirmed in this run
+    /// Exit after this many payouts of each coin have been confirmed in this run
     #[arg(long, value_name = "COUNT")]
     until_payouts: Option<u64>,
     /// Response format of the simulated daemon and wallet, as for `raftpool devnet`
@@ -109,6 +115,19 @@ pub(crate) struct DemoRunArgs {
     /// Do not create the sample account, and start a new pool without incentives
     #[arg(long)]
     no_sample_data: bool,
+}
+
+/// A coin of the demo. Every pool has XELIS.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum DemoCoin {
+    #[value(alias = "xel")]
+    Xelis,
+    #[value(alias = "xmr")]
+    Monero,
+}
+
+fn coin(text: &str) -> Result<DemoCoin, &'static str> {
+    DemoCoin::from_str(text.trim(), true).map_err(|_| "expected xelis or monero")
 }
 
 /// Runs the demo until Ctrl-C, or until the wanted number of payouts; or does something to one
@@ -124,11 +143,20 @@ pub(super) async fn execute(args: &DemoArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {
+    // A coin cannot be removed from a pool.
+    let had_monero = !args.fresh && directory::has(&args.directory, monero::NAME);
+    let has_monero = had_monero || args.coins.contains(&DemoCoin::Monero);
+    if has_monero {
+        monero::check_programs()?;
+    }
     if args.fresh {
         directory::clear(&args.directory)?;
     }
     println!("Starting a simulated XELIS network, three nodes and three miners ...");
-    let mut pool = DemoPool::start(args).await?;
+    if has_monero {
+        println!("Starting monerod and its wallet on a private chain ...");
+    }
+    let mut pool = DemoPool::start(args, has_monero).await?;
     let result = show(args, &mut pool).await;
     println!("Stopping ...");
     pool.stop().await;

@@ -11,6 +11,9 @@ pub(super) const DEMO: &str = r"Examples:
   # Start from scratch and exit after the first payout
   raftpool demo --fresh --until-payouts 1
 
+  # Mine Monero as well, with the real monerod on a private chain
+  raftpool demo --coins xelis,monero
+
   # In another terminal, simulate a crash of node 1
   raftpool demo kill 1";
 
@@ -80,6 +83,11 @@ pub(super) const NODE_DRAIN: &str = r"Examples:
   # Return the node to service
   raftpool node undrain raftpool.toml";
 
+pub(super) const COIN_LIST: &str = r"Examples:
+  # List the coins, then show the payouts of one
+  raftpool coin list raftpool.toml
+  raftpool payout status raftpool.toml --coin monero";
+
 pub(super) const PAYOUT_STATUS: &str = r"Examples:
   # Show the payout status
   raftpool payout status raftpool.toml
@@ -115,7 +123,10 @@ pub(super) const POOL_APPLY: &str = r#"Examples:
   raftpool pool apply raftpool.toml --dry-run
 
   # Apply them without a confirmation prompt
-  raftpool pool apply raftpool.toml --yes --reason "lower PPLNS fee""#;
+  raftpool pool apply raftpool.toml --yes --reason "lower PPLNS fee"
+
+  # Apply [coins.monero.settings]
+  raftpool pool apply raftpool.toml --coin monero"#;
 
 pub(super) const POOL_MOVE: &str = r#"Examples:
   # Fund the reserve after sending 500 XEL to the pool's address
@@ -124,7 +135,11 @@ pub(super) const POOL_MOVE: &str = r#"Examples:
 
   # Make 50 XEL of the reserve's surplus available as fees
   raftpool pool move raftpool.toml --from reserve --to fees_pps \
-    --amount 50XEL --reason "reserve surplus""#;
+    --amount 50XEL --reason "reserve surplus"
+
+  # In a pool with several coins, name the coin
+  raftpool pool move raftpool.toml --coin monero --from deposits --to reserve \
+    --amount 5XMR --reason "initial reserve""#;
 
 pub(super) const TOKEN_CREATE: &str = r"Examples:
   # Create a token for all workers of an address
@@ -158,7 +173,7 @@ pub(super) const BACKUP_RESTORE: &str = r"Examples:
   # Restore a backup, using a name from `raftpool backup list`
   raftpool backup restore raftpool.toml BACKUP_NAME
 
-  # After starting the node, compare the ledger with the chain
+  # After starting the node, compare the ledger with the chain of each coin
   raftpool payout reconcile raftpool.toml";
 
 pub(super) const LEDGER_VERIFY: &str = r"Examples:

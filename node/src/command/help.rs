@@ -59,6 +59,16 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/clusters.md"),
     ),
     (
+        "coins",
+        "mine several coins",
+        include_str!("../../../docs/coins.md"),
+    ),
+    (
+        "monero",
+        "run a Monero pool",
+        include_str!("../../../docs/monero.md"),
+    ),
+    (
         "upgrading",
         "upgrade to a new version",
         include_str!("../../../docs/upgrading.md"),

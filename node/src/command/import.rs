@@ -5,6 +5,7 @@ mod coins;
 mod plan;
 mod rows;
 mod spreadsheet;
+mod target;
 mod xelis_pool;
 
 use std::fs::File;
@@ -23,9 +24,11 @@ use serde::de::DeserializeOwned;
 
 use self::plan::Plan;
 use self::rows::{Balance, Row};
+use self::target::Target;
 use crate::admin_client::{AdminClient, is_transient};
-use crate::amount::xel;
+use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
 /// Largest CSV file; about two million rows.
@@ -45,7 +48,7 @@ pub(crate) struct ImportArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// xelis-pool's pool.db, or a CSV file with the columns address and amount, and optionally
-    /// threshold and paid; amounts are in XEL
+    /// threshold and paid; amounts are in coins, not atomic units
     file: PathBuf,
     /// Show the totals and run all checks, but change nothing
     #[arg(long)]
@@ -78,16 +81,20 @@ enum Decision {
     Skip,
 }
 
-pub(super) async fn execute(args: &ImportArgs) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let (pool, network) = (config.pool_address, config.raw.pool.network);
-    let balances = read(args)
-        .and_then(|rows| rows::validate(rows, &pool, network, &args.exclude))
+    let client = client
+        .select(option, Access::financial_if(!args.dry_run))
+        .await?;
+    let coin = client.coin();
+    let target = Target::new(config.coin(Some(&coin.name))?)?;
+    let balances = read(args, coin, &target)
+        .and_then(|rows| rows::validate(rows, &target, &args.exclude))
         .with_context(|| format!("nothing was imported from {}", args.file.display()))?;
-    let mut plan = Plan::new(args.undo);
+    let mut plan = Plan::new(args.undo, coin.clone());
     for batch in balances.chunks(IMPORTED_MAX) {
-        let miners = batch.iter().map(|it| it.address.as_str().to_owned());
+        let miners = batch.iter().map(|it| it.address.clone());
         let lookup = ImportLookup {
             miners: miners.collect(),
         };
@@ -98,7 +105,7 @@ pub(super) async fn execute(args: &ImportArgs) -> anyhow::Result<ExitCode> {
     }
     if !args.undo && !args.force && !plan.new.is_empty() {
         let wallet = client.get_slowly(paths::IMPORT_WALLET).await?;
-        plan.compare_with_wallet(&wallet, network, args.already_paid);
+        plan.compare_with_wallet(&wallet, args.already_paid);
     }
     print!("{}", plan.preview());
     plan.check(args.already_paid)
@@ -110,7 +117,7 @@ pub(super) async fn execute(args: &ImportArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn read(args: &ImportArgs) -> anyhow::Result<Vec<Row>> {
+fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<Vec<Row>> {
     let mut file = File::open(&args.file)?;
     let mut bytes = Vec::new();
     (&mut file).take(32).read_to_end(&mut bytes)?;
@@ -119,15 +126,21 @@ fn read(args: &ImportArgs) -> anyhow::Result<Vec<Row>> {
         ensure!(file.metadata()?.len() <= CSV_BYTES_MAX, TOO_LARGE);
         file.take(rest).read_to_end(&mut bytes)?;
         ensure!(bytes.len() as u64 <= CSV_BYTES_MAX, TOO_LARGE);
-        return spreadsheet::read(&bytes);
+        let is_address = |text: &str| target.canonical(text).is_ok();
+        return spreadsheet::read(&bytes, coin.currency, &is_address);
     }
+    ensure!(
+        coin.is_default,
+        "xelis-pool's database has no balances in {}",
+        coin.name
+    );
     let database = xelis_pool::read(file)?;
     let (blocks, pending_atomic) = (database.pending_blocks, database.pending_atomic());
     if pending_atomic > 0 && !args.undo && args.pending.is_none() {
         bail!(
-            "it has provisional credits of {} XEL for blocks that had not matured ({blocks}); \
+            "it has provisional credits of {} for blocks that had not matured ({blocks}); \
              check that the chain paid these blocks, then pass --pending import or --pending skip",
-            xel(pending_atomic)
+            coin.amount(pending_atomic)
         );
     }
     Ok(database.into_rows(args.pending != Some(Decision::Skip)))
@@ -157,13 +170,14 @@ async fn apply(
         done += batch.len();
     }
     let verb = if args.undo { "Took back" } else { "Imported" };
-    println!("{verb} {} XEL. Addresses: {all}.", xel(plan.new_atomic()));
+    let total = client.coin().amount(plan.new_atomic());
+    println!("{verb} {total}. Addresses: {all}.");
     Ok(())
 }
 
 fn to_request(balance: &Balance) -> ImportedBalance {
     ImportedBalance {
-        miner: balance.address.as_str().to_owned(),
+        miner: balance.address.clone(),
         amount_atomic: balance.amount_atomic.into(),
         threshold_atomic: balance.threshold_atomic.into(),
     }

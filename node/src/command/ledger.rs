@@ -16,6 +16,7 @@ use raftpool_store::{StillBooks, skip_entry};
 
 use super::examples;
 use crate::admin_client::{AdminClient, is_not_running};
+use crate::coin_option::CoinOption;
 use crate::config::{Config, environment};
 use crate::recovery;
 use export::ExportArgs;
@@ -23,7 +24,7 @@ use export::ExportArgs;
 /// Verify, export and replay the ledger
 #[derive(Debug, Subcommand)]
 pub(crate) enum LedgerCommand {
-    /// Check every ledger invariant; the exit code is 1 if one is violated
+    /// Check every invariant of every coin; the exit code is 1 if one is violated
     ///
     /// Queries the node if it is running. Otherwise, reads its data directory without modifying it.
     #[command(after_help = examples::LEDGER_VERIFY)]
@@ -31,7 +32,7 @@ pub(crate) enum LedgerCommand {
         /// Configuration file of the node
         config: PathBuf,
     },
-    /// Export the journal and the balance of every account and miner
+    /// Export one coin's journal and the balance of every account and miner
     ///
     /// The export is a consistent snapshot. With a filter by account, miner, block, payout or time,
     /// it contains only the entries that match all filters, and no balances. Queries the node if it
@@ -58,10 +59,13 @@ pub(crate) enum LedgerCommand {
     },
 }
 
-pub(super) async fn execute(command: &LedgerCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &LedgerCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
         LedgerCommand::Verify { config } => verify(config).await,
-        LedgerCommand::Export(args) => export::execute(args).await,
+        LedgerCommand::Export(args) => export::execute(args, option).await,
         LedgerCommand::Replay { file } => replay::execute(file.as_deref()),
         LedgerCommand::Skip { config, index } => skip(config, *index),
     }

@@ -11,6 +11,7 @@ use clap::{Args, Subcommand};
 use raftpool_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
 
 use super::examples;
+use crate::coin_option::CoinOption;
 use crate::stop;
 use terms::{SetMinerArgs, ShowMinerArgs};
 
@@ -19,7 +20,7 @@ const STATUS_EVERY: Duration = Duration::from_secs(10);
 
 /// Run a CPU miner, or manage a miner of this pool
 ///
-/// The CPU miner uses the stratum protocol. With several pools, it connects to the first one that
+/// The CPU miner mines XELIS over stratum. With several pools, it connects to the first one that
 /// responds and switches back when a preferred pool recovers.
 ///
 /// `raftpool miner show`, `set` and `adjust` are operator commands. They connect to the running
@@ -35,6 +36,13 @@ pub(crate) struct MinerCommand {
     /// How to mine
     #[command(flatten)]
     mine: Option<MinerArgs>,
+}
+
+impl MinerCommand {
+    /// Whether it manages a miner of the pool instead of mining.
+    pub(super) fn is_about_pool(&self) -> bool {
+        self.action.is_some()
+    }
 }
 
 /// A miner of the pool, as its operator sees it.
@@ -80,11 +88,14 @@ pub(crate) struct MinerArgs {
     exit_on_stdin_close: bool,
 }
 
-pub(super) async fn execute(command: &MinerCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &MinerCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match (&command.action, &command.mine) {
-        (Some(MinerAction::Show(args)), _) => terms::show(args).await?,
-        (Some(MinerAction::Set(args)), _) => terms::set(args).await?,
-        (Some(MinerAction::Adjust(args)), _) => adjust::execute(args).await?,
+        (Some(MinerAction::Show(args)), _) => terms::show(args, option).await?,
+        (Some(MinerAction::Set(args)), _) => terms::set(args, option).await?,
+        (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await?,
         (None, Some(args)) => return mine(args).await,
         (None, None) => {
             anyhow::bail!("specify --pool and --address to mine, or use `show`, `set` or `adjust`")

@@ -10,9 +10,12 @@ mod status;
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use raftpool_api::dto::payout::PayoutSummary;
 
 use super::examples;
 use crate::arguments::{ChangeArgs, LookArgs};
+use crate::coin_option::CoinOption;
+use crate::pool_coin::PoolCoin;
 use decisions::{AbandonArgs, DecideArgs};
 use history::HistoryArgs;
 use holds::HoldArgs;
@@ -24,9 +27,11 @@ use reconcile::ReconcileArgs;
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
 /// Every change is recorded in the ledger with its author and reason. Exit code 1 means that the
 /// change was not applied or that its outcome is unknown; the error message says which.
+///
+/// In a pool with several coins, every change requires --coin.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PayoutCommand {
-    /// Show whether payouts are running, the open payout and recent manual changes
+    /// Show whether payouts are running, the open payouts and recent manual changes
     #[command(after_help = examples::PAYOUT_STATUS)]
     Status(LookArgs),
     /// Pause payouts: create no new payout and send no new transaction
@@ -40,13 +45,13 @@ pub(crate) enum PayoutCommand {
     /// If the pool paused payouts automatically, `raftpool payout status` shows why. Account for
     /// the funds before you resume. If the cause persists, the pool pauses payouts again.
     Resume(ChangeArgs),
-    /// Cancel the open payout and return its amounts to the payees' balances
+    /// Cancel an open payout and return its amounts to the payees' balances
     ///
     /// The request is rejected once a transaction is signed, because it may have been sent. Pause
     /// payouts first, or the next payout may be created immediately. The reason is public.
     #[command(alias = "release")]
     #[command(after_help = examples::PAYOUT_CANCEL)]
-    Cancel(ChangeArgs),
+    Cancel(DecideArgs),
     /// Approve a payout that is waiting for approval
     ///
     /// A payout above `settings.payout_approval_above_atomic` is signed only after approval. The
@@ -69,9 +74,10 @@ pub(crate) enum PayoutCommand {
     Unhold(HoldArgs),
     /// List the addresses on hold
     Holds(LookArgs),
-    /// Abandon a signed payout whose nonce was permanently used by another transaction
+    /// Abandon a signed payout that another transaction has permanently superseded
     ///
-    /// Payouts must be paused, and the leader must have observed the used nonce on the chain. Run
+    /// Payouts must be paused, and the leader must have observed on the chain that another
+    /// transaction has used the payout's nonce (XELIS) or spent its outputs (other coins). Run
     /// the command on the leader, or pass --force at your own risk. The amounts return to the
     /// balances. If one of the payout's transactions executes after all, the leader charges it to
     /// its payees before sending any other payout.
@@ -96,21 +102,33 @@ pub(crate) enum PayoutCommand {
     Simulate(LookArgs),
 }
 
-pub(super) async fn execute(command: &PayoutCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &PayoutCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
-        PayoutCommand::Status(args) => status::execute(args).await?,
-        PayoutCommand::Pause(args) => decisions::pause(args).await?,
-        PayoutCommand::Resume(args) => decisions::resume(args).await?,
-        PayoutCommand::Cancel(args) => decisions::release(args).await?,
-        PayoutCommand::Approve(args) => decisions::approve(args).await?,
-        PayoutCommand::Reject(args) => decisions::reject(args).await?,
-        PayoutCommand::Hold(args) => holds::hold(args, true).await?,
-        PayoutCommand::Unhold(args) => holds::hold(args, false).await?,
-        PayoutCommand::Holds(args) => holds::show(args).await?,
-        PayoutCommand::Reconcile(args) => return reconcile::execute(args).await,
-        PayoutCommand::Abandon(args) => decisions::abandon(args).await?,
-        PayoutCommand::History(args) => history::execute(args).await?,
-        PayoutCommand::Simulate(args) => simulation::execute(args).await?,
+        PayoutCommand::Status(args) => status::execute(args, option).await?,
+        PayoutCommand::Pause(args) => decisions::pause(args, option).await?,
+        PayoutCommand::Resume(args) => decisions::resume(args, option).await?,
+        PayoutCommand::Cancel(args) => decisions::release(args, option).await?,
+        PayoutCommand::Approve(args) => decisions::approve(args, option).await?,
+        PayoutCommand::Reject(args) => decisions::reject(args, option).await?,
+        PayoutCommand::Hold(args) => holds::hold(args, true, option).await?,
+        PayoutCommand::Unhold(args) => holds::hold(args, false, option).await?,
+        PayoutCommand::Holds(args) => holds::show(args, option).await?,
+        PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
+        PayoutCommand::Abandon(args) => decisions::abandon(args, option).await?,
+        PayoutCommand::History(args) => history::execute(args, option).await?,
+        PayoutCommand::Simulate(args) => simulation::execute(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// How every list of payouts begins a payout's line.
+fn headline(payout: &PayoutSummary, coin: &PoolCoin) -> String {
+    let text = format!("payout {}, {}", payout.id, payout.status);
+    match coin.shows_nonces() {
+        true => format!("{text}, nonce {}", payout.nonce),
+        false => text,
+    }
 }

@@ -13,6 +13,7 @@ use clap::Subcommand;
 
 use super::examples;
 use crate::arguments::LookArgs;
+use crate::coin_option::CoinOption;
 use accounts::{MoveArgs, ReverseArgs};
 use fees::WithdrawArgs;
 use history::ChangesArgs;
@@ -21,7 +22,7 @@ use settings::ApplyArgs;
 /// Show and change the pool's settings and accounts
 ///
 /// Fees, payout schemes, windows and thresholds are stored in the ledger and are identical on all
-/// nodes.
+/// nodes. Each coin has its own; in a pool with several coins, every change requires --coin.
 ///
 /// These commands connect to the running node that the configuration file describes, through the
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
@@ -31,7 +32,8 @@ pub(crate) enum PoolCommand {
     Show(LookArgs),
     /// Apply the settings from a configuration file
     ///
-    /// Reads the `[settings]` section (omitted keys take their default value), shows the changes
+    /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
+    /// their default value), shows the changes
     /// line by line, and applies them after confirmation. New fees apply to blocks found after the
     /// change. The network and the pool's address can never be changed. For new incentives, the
     /// command estimates what they would have cost over the last 30 days.
@@ -72,15 +74,18 @@ pub(crate) enum PoolCommand {
     Reverse(ReverseArgs),
 }
 
-pub(super) async fn execute(command: &PoolCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &PoolCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
-        PoolCommand::Show(args) => settings::show(args).await?,
-        PoolCommand::Apply(args) => settings::apply(args).await?,
-        PoolCommand::History(args) => history::execute(args).await?,
-        PoolCommand::Accounts(args) => accounts::show(args).await?,
-        PoolCommand::Move(args) => accounts::move_funds(args).await?,
-        PoolCommand::WithdrawFees(args) => fees::withdraw(args).await?,
-        PoolCommand::Reverse(args) => accounts::reverse(args).await?,
+        PoolCommand::Show(args) => settings::show(args, option).await?,
+        PoolCommand::Apply(args) => settings::apply(args, option).await?,
+        PoolCommand::History(args) => history::execute(args, option).await?,
+        PoolCommand::Accounts(args) => accounts::show(args, option).await?,
+        PoolCommand::Move(args) => accounts::move_funds(args, option).await?,
+        PoolCommand::WithdrawFees(args) => fees::withdraw(args, option).await?,
+        PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
 }

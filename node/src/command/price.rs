@@ -13,6 +13,7 @@ use raftpool_ledger::price::{format_nano, is_currency, parse_nano, price_text};
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{ChangeArgs, LookArgs, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, PriceSection, environment};
 use crate::system::{now_ms, user_name};
 use crate::words::{ago, duration};
@@ -52,16 +53,21 @@ pub(crate) struct SetArgs {
     reason: Option<String>,
 }
 
-pub(super) async fn execute(command: &PriceCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &PriceCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
         PriceCommand::Show(args) => {
             let text = |status: &At<PriceStatus>| listing(&status.value, now_ms());
             let client = AdminClient::of(&args.config)?;
+            let client = client.select(option, Access::Ordinary).await?;
             client.show(paths::PRICE, args.output, text).await?;
         }
-        PriceCommand::Set(args) => set(args).await?,
+        PriceCommand::Set(args) => set(args, option).await?,
         PriceCommand::Accept(args) => {
             let client = AdminClient::of(&args.config)?;
+            let client = client.select(option, Access::Financial).await?;
             let held = client.get(paths::PRICE).await?.value.held;
             let held = held.context("cannot accept a price: none is held")?;
             let accepted = price_text(&held.clone().into());
@@ -71,17 +77,22 @@ pub(super) async fn execute(command: &PriceCommand) -> anyhow::Result<ExitCode> 
         }
         PriceCommand::Clear(args) => {
             let reason = reason(args.reason.as_deref(), "manual price cleared");
-            send(&AdminClient::of(&args.config)?, reason, PriceChange::Clear).await?;
+            let client = AdminClient::of(&args.config)?;
+            let client = client.select(option, Access::Financial).await?;
+            send(&client, reason, PriceChange::Clear).await?;
             println!("cleared the manual price");
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn set(args: &SetArgs) -> anyhow::Result<()> {
+async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let configured = config.raw.price.map(|section| section.currency);
+    let client = client.select(option, Access::Financial).await?;
+    // The node need not have the coin's sections.
+    let configured = config.coin(Some(&client.coin().name)).ok();
+    let configured = configured.and_then(|coin| Some(coin.sections.price?.currency));
     let currency = args.currency.clone().or(configured);
     let currency = currency.unwrap_or_else(PriceSection::default_currency);
     let lifetime_ms = u64::try_from(args.lifetime.as_millis()).unwrap_or(u64::MAX);

@@ -41,7 +41,7 @@ pub(crate) struct RunArgs {
 pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<ExitCode> {
     let config = Config::load(&args.config, environment()?)?;
     log_as_configured(&config.raw.log).map_err(|problem| ConfigError::Value {
-        key: "log.filter",
+        key: "log.filter".into(),
         problem,
     })?;
     for doubt in config.doubts() {
@@ -49,7 +49,9 @@ pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<Ex
     }
     crate::owner::must_own(&config.raw.node.data_directory)?;
     crate::files::keep_private();
-    let connections = config.raw.stratum.connections_max as u64;
+    let coins = config.raw.coin_configs().into_iter();
+    let limits = coins.map(|coin| coin.sections.stratum.connections_max as u64);
+    let connections = limits.fold(0, u64::saturating_add);
     if let Err(allowed) = crate::system::allow_open_files(connections + OTHER_FILES) {
         tracing::warn!(
             allowed,
@@ -124,8 +126,10 @@ async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
         tell_addresses(args, node)?;
     }
     node.serve().await?;
-    tell_addresses(args, node)?;
-    std::future::pending().await
+    loop {
+        tell_addresses(args, node)?;
+        node.addresses_changed().await;
+    }
 }
 
 fn tell_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {

@@ -26,8 +26,8 @@ use redact::Redaction;
 /// Create a diagnostic archive for support, without secrets
 ///
 /// The archive contains the configuration without credentials or comments; the findings of
-/// `raftpool doctor`; the cluster and node status, settings, ledger accounts, changes and payouts;
-/// and the node's metrics, file names and sizes, and log. The command also works when the node is
+/// `raftpool doctor`; the cluster and node status, settings, ledger accounts, changes and payouts of
+/// every coin; and the node's metrics, file names and sizes, and log. The command also works when the node is
 /// stopped or hung, and lists anything it could not collect. It changes nothing.
 #[derive(Debug, Args)]
 pub(crate) struct SupportArgs {

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::examples;
 use crate::admin_client::{AdminClient, part_of_path};
 use crate::arguments::{OutputFormat, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::system::{now_ms, user_name};
 use list::ListTokensArgs;
 
@@ -103,19 +104,23 @@ pub(crate) struct RequireTokenArgs {
     reason: Option<String>,
 }
 
-pub(super) async fn execute(command: &TokenCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &TokenCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
-        TokenCommand::Create(args) => make(args).await?,
-        TokenCommand::List(args) => list::execute(args).await?,
-        TokenCommand::Revoke(args) => revoke(args).await?,
-        TokenCommand::Require(args) => require(args).await?,
+        TokenCommand::Create(args) => make(args, option).await?,
+        TokenCommand::List(args) => list::execute(args, option).await?,
+        TokenCommand::Revoke(args) => revoke(args, option).await?,
+        TokenCommand::Require(args) => require(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Prints the token alone to standard output, so that a script gets nothing else.
-async fn make(args: &MakeTokenArgs) -> anyhow::Result<()> {
+async fn make(args: &MakeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let end_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
     let request = MakeTokenRequest {
         author: user_name(),
@@ -138,8 +143,9 @@ async fn make(args: &MakeTokenArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn revoke(args: &RevokeTokenArgs) -> anyhow::Result<()> {
+async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let request = RevokeTokenRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "token revoked"),
@@ -154,8 +160,9 @@ async fn revoke(args: &RevokeTokenArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn require(args: &RequireTokenArgs) -> anyhow::Result<()> {
+async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let present = paths::TOKENS.of(&part_of_path(&args.address));
     let present = client.get(present).await?.value;
     let request = RequireTokenRequest {

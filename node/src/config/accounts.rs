@@ -45,7 +45,7 @@ impl AccountsSection {
         let key = "accounts.key_file";
         let text = secrets::read_text(key, &self.key_file)?;
         Keyring::parse(&text).map_err(|error| ConfigError::Value {
-            key,
+            key: key.into(),
             problem: format!("{}: {error}", self.key_file.display()),
         })
     }
@@ -129,7 +129,7 @@ impl RawConfig {
         )?;
         let checked = panel.to_config().check(self.api.tls.is_some());
         checked.map_err(|error| ConfigError::Value {
-            key: "panel",
+            key: "panel".into(),
             problem: error.to_string(),
         })
     }

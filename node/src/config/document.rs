@@ -3,14 +3,15 @@
 //! Variables are put into the parsed file as if they stood behind its end, each at a place of its
 //! own: so a mistake always says whose it is, and those in the file keep their line and column.
 
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::is_hidden;
 use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, Deserializer, Error};
 
-use super::aliases;
 use super::environment::{Override, check_distinct};
 use super::sections::RawConfig;
+use super::{aliases, coin_defaults};
 
 /// What is wrong, and where.
 pub(super) enum Mistake {
@@ -41,6 +42,13 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Mist
             let place = text.len() + 1 + number;
             put(document.get_mut(), one, are_texts[number], place)?;
         }
+        coin_defaults::add(document.get_mut()).map_err(|(place, message)| {
+            let number = place.checked_sub(text.len() + 1);
+            match number.and_then(|number| overrides.get(number)) {
+                Some(one) => one.mistake(message),
+                None => Mistake::InFile(format!("{}: {message}", place_of(text, place))),
+            }
+        })?;
         let error = match RawConfig::deserialize(Deserializer::from(document)) {
             Ok(sections) => return Ok(sections),
             Err(error) => error,
@@ -59,7 +67,9 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Mist
         let first = as_other.filter(|(of, _)| *of == number);
         let error = first.map_or(error, |(_, error)| error);
         let reason = with_nearest_name(error.message());
-        return Err(one.mistake(with_unit(reason, one.path()?.1)));
+        let (sections, key) = one.path()?;
+        let currency = coin_defaults::currency_in(sections);
+        return Err(one.mistake(with_unit(reason, key, currency)));
     }
 }
 
@@ -95,12 +105,12 @@ fn put<'t>(
     Ok(())
 }
 
-fn at<T>(place: usize, value: T) -> Spanned<T> {
+pub(super) fn at<T>(place: usize, value: T) -> Spanned<T> {
     Spanned::new(place..place, value)
 }
 
 /// The value with everything in it at one place.
-fn moved(value: DeValue<'_>, place: usize) -> DeValue<'_> {
+pub(super) fn moved(value: DeValue<'_>, place: usize) -> DeValue<'_> {
     match value {
         DeValue::Array(values) => {
             let values = values.into_iter();
@@ -126,7 +136,10 @@ fn in_file(text: &str, error: &Error) -> Mistake {
     };
     let before_value = text.get(..span.start).unwrap_or_default().trim_end();
     let reason = match before_value.strip_suffix('=') {
-        Some(key) => with_unit(reason, key.trim_end()),
+        Some(key) => {
+            let currency = coin_defaults::currency_at(text, span.start);
+            with_unit(reason, key.trim_end(), currency)
+        }
         None => reason,
     };
     // The parser may notice only behind it.
@@ -147,10 +160,12 @@ fn in_file(text: &str, error: &Error) -> Mistake {
 }
 
 /// Names the unit of a key that wants a whole number of it. `key` may have anything in front.
-fn with_unit(reason: String, key: &str) -> String {
+fn with_unit(reason: String, key: &str, currency: Currency) -> String {
+    let quarter = currency.one_atomic() / 4;
+    let atomic = format!("atomic units: {quarter} for {}", currency.amount(quarter));
     let units = [
         ("_bps", "hundredths of a percent: 150 for 1.5 %"),
-        ("_atomic", "atomic units: 25000000 for 0.25 XEL"),
+        ("_atomic", atomic.as_str()),
         ("_ms", "milliseconds: 90000 for 1.5 minutes"),
         ("_milli", "thousandths: 1500 for 1.5"),
         ("_bytes", "bytes: 1048576 for 1 MiB"),

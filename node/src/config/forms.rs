@@ -215,7 +215,7 @@ impl<'de, T> DeserializeSeed<'de> for List<T> {
 }
 
 /// One of a few names, in any letter case.
-pub(super) fn word<'de, D, T>(value: D) -> Result<T, D::Error>
+pub(crate) fn word<'de, D, T>(value: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,

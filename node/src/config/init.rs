@@ -194,7 +194,7 @@ mod tests {
         let cluster = config.cluster.unwrap();
         assert_eq!(cluster.address, "node-2.pool.example:5078");
         assert_eq!(cluster.peers, ["node-1.pool.example:5078"]);
-        assert_eq!(config.wallet.unwrap().username, "payer");
+        assert_eq!(config.wallet.unwrap().username.as_deref(), Some("payer"));
         let text = member.to_text(Path::new("raftpool.toml")).unwrap();
         assert_eq!(text.lines().count(), example().lines().count());
     }

@@ -3,11 +3,11 @@
 use std::net::SocketAddr;
 
 use super::ConfigError;
-use super::sections::{RawConfig, require};
+use super::sections::RawConfig;
 
 impl RawConfig {
     /// Keys and the addresses they name.
-    pub fn listening(&self) -> Vec<(&'static str, SocketAddr)> {
+    pub fn listening(&self) -> Vec<(String, SocketAddr)> {
         let usual = self.stratum.listen.iter();
         let mut listening: Vec<_> = usual.map(|one| ("stratum.listen", *one)).collect();
         let special = self.stratum.listener.iter();
@@ -22,6 +22,17 @@ impl RawConfig {
         listening.extend(cluster.map(|cluster| ("cluster.listen", cluster.listen)));
         let dns = self.dns.as_ref();
         listening.extend(dns.map(|dns| ("dns.listen", dns.listen)));
+        let named = listening
+            .into_iter()
+            .map(|(key, one)| (key.to_owned(), one));
+        let mut listening: Vec<_> = named.collect();
+        for (name, coin) in &self.coins {
+            let usual = format!("coins.{name}.stratum.listen");
+            listening.extend(coin.stratum.listen.iter().map(|one| (usual.clone(), *one)));
+            let key = format!("coins.{name}.stratum.listener.address");
+            let special = coin.stratum.listener.iter();
+            listening.extend(special.map(|one| (key.clone(), one.address)));
+        }
         listening
     }
 
@@ -33,7 +44,7 @@ impl RawConfig {
             if let Some((other, taken)) = before.iter().find(|(_, one)| overlap(*one, *address)) {
                 let problem =
                     format!("{address} conflicts with {other} ({taken}); use a different port");
-                require(false, key, problem)?;
+                return Err(ConfigError::value(key, problem));
             }
         }
         Ok(())

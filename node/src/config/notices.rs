@@ -143,7 +143,7 @@ impl RawConfig {
             authorities_pem: trust.transpose()?.map(String::into_bytes),
         };
         Ways::new(config, Arc::new(SystemClock)).map_err(|error| ConfigError::Value {
-            key: "notifications",
+            key: "notifications".into(),
             problem: chain_of(&error.into()),
         })
     }

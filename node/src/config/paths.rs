@@ -4,23 +4,25 @@ use std::path::{Path, PathBuf};
 
 use raftpool_api::typed::trimmed;
 
-use super::ConfigError;
+use super::coins::in_section;
 use super::sections::{RawConfig, require};
+use super::{ConfigError, StratumSection, WalletSection};
 
 /// Makes every path one that does not depend on where the program is started: in the file they are
 /// relative to the file.
 pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigError> {
     let resolve = |key, path: &mut PathBuf| {
         *path = resolved(config, key, path)?;
-        Ok(())
+        Ok::<(), ConfigError>(())
     };
     resolve("node.data_directory", &mut raw.node.data_directory)?;
-    if let Some(wallet) = &mut raw.wallet {
-        resolve("wallet.password_file", &mut wallet.password_file)?;
-    }
-    if let Some(tls) = &mut raw.stratum.tls {
-        resolve("stratum.tls.certificate", &mut tls.certificate)?;
-        resolve("stratum.tls.key", &mut tls.key)?;
+    resolve_coin(config, raw.wallet.as_mut(), &mut raw.stratum)?;
+    for kind in crate::coins::all() {
+        if let Some(coin) = raw.coins.get_mut(&kind.coin().name) {
+            resolve_coin(config, coin.wallet.as_mut(), &mut coin.stratum)
+                .and_then(|()| resolve_options(config, &mut coin.options))
+                .map_err(|error| in_section(kind, error))?;
+        }
     }
     if let Some(tls) = &mut raw.api.tls {
         if let Some(certificate) = &mut tls.certificate {
@@ -51,8 +53,36 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
     Ok(())
 }
 
+fn resolve_coin(
+    config: &Path,
+    wallet: Option<&mut WalletSection>,
+    stratum: &mut StratumSection,
+) -> Result<(), ConfigError> {
+    if let Some(file) = wallet.and_then(|wallet| wallet.password_file.as_mut()) {
+        *file = resolved(config, "wallet.password_file", file)?;
+    }
+    if let Some(tls) = &mut stratum.tls {
+        tls.certificate = resolved(config, "stratum.tls.certificate", &tls.certificate)?;
+        tls.key = resolved(config, "stratum.tls.key", &tls.key)?;
+    }
+    Ok(())
+}
+
+/// An option whose name ends in `_file` is a path.
+fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), ConfigError> {
+    for (name, value) in options.iter_mut() {
+        if let toml::Value::String(text) = value
+            && name.ends_with("_file")
+        {
+            let path = resolved(config, &format!("options.{name}"), Path::new(text.as_str()))?;
+            *text = path.display().to_string();
+        }
+    }
+    Ok(())
+}
+
 /// A path that only a shell would understand is refused, unless there is something of that name.
-fn resolved(config: &Path, key: &'static str, path: &Path) -> Result<PathBuf, ConfigError> {
+fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
     let resolved = config.parent().unwrap_or(Path::new("")).join(path);
     let text = path.to_string_lossy();
     let is_for_shells = text.starts_with(['~', '$', '%']);

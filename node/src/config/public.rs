@@ -35,11 +35,25 @@ pub struct PublicSection {
     /// Block explorer URL for an address. `{address}` is replaced with the address.
     pub explorer_address_url: Option<String>,
     /// The pool ids of the Miningcore-compatible API. `/api/pools` lists the first; the others are
-    /// aliases of it. If the list is empty, the id is "xelis".
+    /// aliases of it. If the list is empty, the id is the coin's name: "xelis".
     pub miningcore_pool_ids: Vec<String>,
 }
 
 impl PublicSection {
+    /// A coin's section, completed with the keys of `[public]` that are not specific to a coin.
+    pub(crate) fn inheriting(self, node: &Self) -> Self {
+        let node = node.clone();
+        Self {
+            pool_name: self.pool_name.or(node.pool_name),
+            node_name: node.node_name,
+            region: node.region,
+            api_url: node.api_url,
+            miner_host: self.miner_host.or(node.miner_host),
+            contact_url: self.contact_url.or(node.contact_url),
+            ..self
+        }
+    }
+
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         let texts = [
             ("public.pool_name", &self.pool_name),

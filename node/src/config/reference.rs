@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::aliases::alias_of;
 use super::{EXAMPLE, RawConfig};
+use crate::coins::{self, CoinKind};
 
 const HEAD: &str = "\
 # Configuration reference
@@ -22,6 +23,15 @@ An alias is the name that a key or section had in an earlier release. Aliases wo
 Using both names in one file, or setting one key with two variables, is an error.
 ";
 
+const COINS: &str = "
+## `[coins.NAME]`
+
+The top-level sections configure XELIS. Each other coin has the sections `pool`, `daemon`, `wallet`, `stratum`, `payout`, `settings`, `price` and `public` below `[coins.NAME]`, with the same keys; `pool` and `daemon` are required.
+Amounts are in the coin's own atomic unit, and some defaults depend on the coin.
+A coin inherits nothing from the top-level sections, except `pool_name`, `miner_host` and `contact_url` from `[public]`.
+`public.node_name`, `public.region`, `public.api_url`, `settings.registration` and `settings.operator_second_factor` exist only at the top level.
+";
+
 /// The reference as Markdown: a table for each section.
 pub fn reference() -> String {
     let schema = schema_for!(RawConfig).to_value();
@@ -30,7 +40,30 @@ pub fn reference() -> String {
     for (name, field) in schema.fields(schema.root) {
         schema.write_section(&mut text, &name, field, false);
     }
+    text.push_str(COINS);
+    for kind in coins::built_in().skip(1) {
+        write_coin(&mut text, kind);
+    }
     text
+}
+
+/// The defaults and the options of a coin.
+fn write_coin(text: &mut String, kind: &dyn CoinKind) {
+    let (name, defaults) = (&kind.coin().name, kind.defaults().trim());
+    // Writing to a string cannot fail.
+    let _ = write!(
+        text,
+        "\n## `[coins.{name}]`\n\nThese defaults differ from those of the top-level sections:\n\n\
+         ```toml\n{defaults}\n```\n"
+    );
+    if let Some(root) = &kind.options_schema() {
+        let options = Field {
+            schema: root,
+            is_required: false,
+        };
+        let section = format!("coins.{name}.options");
+        Schema { root }.write_section(text, &section, options, false);
+    }
 }
 
 /// The commented example, with every key.

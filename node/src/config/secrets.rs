@@ -14,7 +14,7 @@ use super::text::decode;
 pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let shown = file.display();
     let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
-        key,
+        key: key.into(),
         problem: format!("cannot read {shown}: {error}"),
     })?;
     let read = decode(&bytes);
@@ -54,7 +54,7 @@ impl RawConfig {
         files
     }
 
-    /// Rejects a credential for another service that is the wallet's password or the accounts key.
+    /// Rejects a credential for another service that is a wallet's password or the accounts key.
     /// Contents are compared as well as paths, because links and systemd credentials give one secret
     /// several paths.
     pub(super) fn check_not_own_secret(
@@ -64,11 +64,11 @@ impl RawConfig {
     ) -> Result<(), ConfigError> {
         let content = |file: &Path| read_secret(key, file).ok();
         let credential = content(file);
-        let wallet = self.wallet.iter();
-        let wallet = wallet.map(|wallet| ("wallet.password_file", &wallet.password_file));
-        let accounts = self.accounts.iter();
-        let accounts = accounts.map(|accounts| ("accounts.key_file", &accounts.key_file));
-        wallet.chain(accounts).try_for_each(|(own_key, own)| {
+        let mut secrets = self.wallet_password_files();
+        if let Some(accounts) = &self.accounts {
+            secrets.push(("accounts.key_file".into(), accounts.key_file.clone()));
+        }
+        secrets.iter().try_for_each(|(own_key, own)| {
             let is_same = own == file || (credential.is_some() && credential == content(own));
             let problem = format!(
                 "{} holds the same secret as {own_key}, which must not be sent to another service; \

@@ -1,10 +1,12 @@
 //! The sections of the file as they are written, with their defaults and bounds.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use raftpool_api::dto::settings::SettingsSection;
-use raftpool_chain::{ChainError, DaemonClient, Network, PeersNeeded, WalletClient};
+use raftpool_chain::{Network, PeersNeeded};
+use raftpool_payout::PayoutConfig;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -13,19 +15,20 @@ use super::accounts::{AccountsSection, PanelSection};
 use super::api::ApiSection;
 use super::backup::BackupSection;
 use super::cluster::{ClusterSection, StorageSection};
+use super::coins::{CoinConfig, CoinSections};
 use super::dns::DnsSection;
 use super::forms;
 use super::health::HealthSection;
 use super::notices::NoticesSection;
 use super::price::PriceSection;
 use super::public::PublicSection;
-use super::stratum::{StratumSection, VerificationMode};
+use super::stratum::StratumSection;
 use super::text::decode;
 
 /// The whole file. `Deserialize` refuses unknown keys in every section.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("x-aliases" = super::aliases::schema()))]
+#[schemars(extend("x-aliases" = super::aliases::schema(), "x-coins" = super::coins::schema()))]
 pub struct RawConfig {
     /// The pool's network and wallet address.
     pub pool: PoolSection,
@@ -79,6 +82,10 @@ pub struct RawConfig {
     /// Log format and verbosity.
     #[serde(default)]
     pub log: LogSection,
+    /// The coins other than XELIS, by name.
+    #[serde(default)]
+    #[schemars(skip)]
+    pub coins: BTreeMap<String, CoinSections>,
 }
 
 /// `[pool]`: the same on every node of a cluster.
@@ -180,6 +187,24 @@ impl DaemonSection {
         }
     }
 
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        require(
+            !self.urls.is_empty(),
+            "daemon.urls",
+            "must list at least one daemon, such as \"http://127.0.0.1:8080\"".into(),
+        )?;
+        require(
+            self.timeout_ms > 0,
+            "daemon.timeout_ms",
+            "must be greater than 0".into(),
+        )?;
+        require(
+            self.template_poll_ms >= 50,
+            "daemon.template_poll_ms",
+            "must be at least 50 to avoid overloading the daemon".into(),
+        )
+    }
+
     fn default_timeout_ms() -> u64 {
         5_000
     }
@@ -196,10 +221,10 @@ pub struct WalletSection {
     /// URL of the wallet's RPC server (`http://host:port`).
     #[serde(deserialize_with = "forms::url")]
     pub url: String,
-    /// RPC username.
-    pub username: String,
-    /// File containing the RPC password.
-    pub password_file: PathBuf,
+    /// RPC username. A XELIS wallet requires it.
+    pub username: Option<String>,
+    /// File containing the RPC password. Must be set together with `username`.
+    pub password_file: Option<PathBuf>,
     /// Timeout for each request. Building a transaction with 255 payees takes several seconds.
     #[serde(default = "WalletSection::default_timeout_ms")]
     pub timeout_ms: u64,
@@ -210,20 +235,31 @@ pub struct WalletSection {
 }
 
 impl WalletSection {
-    /// Reads the password from its file.
+    /// Reads the password from its file; `None` if the wallet has no authentication.
     ///
     /// # Errors
     /// When the file cannot be read, or is no text.
-    pub fn read_password(&self) -> Result<String, ConfigError> {
-        let secret = std::fs::read(&self.password_file);
-        let secret = secret.map_err(|source| ConfigError::Secret {
-            path: self.password_file.clone(),
+    pub fn read_password(&self) -> Result<Option<String>, ConfigError> {
+        let Some(file) = &self.password_file else {
+            return Ok(None);
+        };
+        let secret = std::fs::read(file).map_err(|source| ConfigError::Secret {
+            key: "wallet.password_file".into(),
+            path: file.clone(),
             source,
         })?;
         let secret = decode(&secret);
-        let problem = format!("{} is not valid UTF-8", self.password_file.display());
+        let problem = format!("{} is not valid UTF-8", file.display());
         require(!secret.has_unreadable, "wallet.password_file", problem)?;
-        Ok(secret.text.trim_end_matches(['\r', '\n']).to_owned())
+        Ok(Some(secret.text.trim_end_matches(['\r', '\n']).to_owned()))
+    }
+
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        require(
+            self.username.is_some() == self.password_file.is_some(),
+            "wallet.password_file",
+            "must be set together with `username`".into(),
+        )
     }
 
     fn default_timeout_ms() -> u64 {
@@ -248,6 +284,20 @@ pub struct PayoutSection {
     /// Number of heights past stability before an unordered or unknown block can be marked as
     /// orphaned.
     pub orphan_margin_heights: u64,
+}
+
+impl PayoutSection {
+    /// The payout service's defaults, with this timing.
+    pub fn to_config(&self) -> PayoutConfig {
+        PayoutConfig {
+            step_interval: Duration::from_millis(self.step_interval_ms),
+            sighting_gap: Duration::from_millis(self.sighting_gap_ms),
+            resend_interval: Duration::from_millis(self.resend_interval_ms),
+            retry_interval: Duration::from_millis(self.retry_interval_ms),
+            orphan_margin_heights: self.orphan_margin_heights,
+            ..PayoutConfig::default()
+        }
+    }
 }
 
 impl Default for PayoutSection {
@@ -301,42 +351,13 @@ impl RawConfig {
             "node.id",
             "must fit in 32 bits, because it is part of every extra nonce".into(),
         )?;
-        require(
-            !self.daemon.urls.is_empty(),
-            "daemon.urls",
-            "must list at least one daemon, such as \"http://127.0.0.1:8080\"".into(),
-        )?;
-        require(
-            self.daemon.timeout_ms > 0,
-            "daemon.timeout_ms",
-            "must be greater than 0".into(),
-        )?;
-        self.check_urls()?;
-        require(
-            self.daemon.template_poll_ms >= 50,
-            "daemon.template_poll_ms",
-            "must be at least 50 to avoid overloading the daemon".into(),
-        )?;
-        require(
-            self.payout.step_interval_ms > 0,
-            "payout.step_interval_ms",
-            "must be greater than 0".into(),
-        )?;
+        self.coin_configs().iter().try_for_each(CoinConfig::check)?;
         self.check_listening()?;
-        self.stratum.check()?;
-        require(
-            self.stratum.verification != VerificationMode::CostOnly
-                || self.pool.network != Network::Mainnet,
-            "stratum.verification",
-            "\"cost-only\" credits shares without proof of work and is not allowed on mainnet"
-                .into(),
-        )?;
         self.api
             .check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
         if let Some(dns) = &self.dns {
             dns.check()?;
         }
-        self.public.check()?;
         self.check_accounts()?;
         self.notices.check()?;
         if let Some(cluster) = &self.cluster {
@@ -346,36 +367,14 @@ impl RawConfig {
         if let Some(backup) = &self.backup {
             backup.check()?;
         }
-        if let Some(price) = &self.price {
-            price.check()?;
-        }
-        self.ledger_settings().map(drop)
-    }
-
-    /// Asks those who will use the URLs; nobody is called.
-    fn check_urls(&self) -> Result<(), ConfigError> {
-        let (network, timeout) = (self.pool.network, Duration::from_secs(1));
-        for url in &self.daemon.urls {
-            let client = DaemonClient::new(url, network, timeout);
-            client.map_err(|error| unusable("daemon.urls", &error))?;
-        }
-        if let Some(wallet) = &self.wallet {
-            let client = WalletClient::new(&wallet.url, "", "", network, timeout);
-            client.map_err(|error| unusable("wallet.url", &error))?;
-        }
         Ok(())
     }
 }
 
-fn unusable(key: &'static str, error: &ChainError) -> ConfigError {
-    let problem = error.with_causes();
-    ConfigError::Value { key, problem }
-}
-
 /// Nothing when it holds, otherwise that the key's value has a problem.
-pub(super) fn require(holds: bool, key: &'static str, problem: String) -> Result<(), ConfigError> {
+pub(super) fn require(holds: bool, key: &str, problem: String) -> Result<(), ConfigError> {
     match holds {
         true => Ok(()),
-        false => Err(ConfigError::Value { key, problem }),
+        false => Err(ConfigError::value(key, problem)),
     }
 }

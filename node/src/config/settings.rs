@@ -3,37 +3,49 @@
 use raftpool_api::dto::settings::Choice;
 use raftpool_api::dto::settings::incentives::spell_addresses;
 use raftpool_api::typed::trimmed;
-use raftpool_chain::Address;
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::check_settings;
 
-use super::ConfigError;
 use super::sections::RawConfig;
+use super::{CoinConfig, ConfigError};
 
 impl RawConfig {
+    /// The default coin's settings as the ledger knows them.
+    ///
+    /// # Errors
+    /// See [`CoinConfig::ledger_settings`].
+    pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
+        self.default_coin().ledger_settings()
+    }
+}
+
+impl CoinConfig {
     /// The settings as the ledger knows them.
     ///
     /// # Errors
-    /// When an address in them is none of the network, or the ledger refuses them.
+    /// When an address in them does not belong to the network, or the ledger would reject them.
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
-        let (network, address) = (self.pool.network, self.pool.address.clone());
-        let mut settings = self.settings.clone().held(network.to_string(), address);
-        let canonical = |typed: &str| match Address::parse_payee(trimmed(typed), network) {
-            Ok(address) => Ok(address.to_string()),
-            Err(error) => Err(error.to_string()),
-        };
-        spell_addresses(&mut settings, canonical).map_err(|error| wrong("settings", error))?;
-        check_settings(&settings).map_err(|rejection| wrong("settings", rejection))?;
+        let (pool, params) = (self.sections.pool.clone(), &self.kind.coin().params);
+        let invalid = |problem: String| ConfigError::value(&self.key("settings"), problem);
+        let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
+        let section = self.sections.settings.clone();
+        let mut settings = section.held(pool.network, pool.address);
+        let canonical = |typed: &str| addresses.canonical(trimmed(typed));
+        spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
+        let has_pool_wide = settings.registration != 0 || settings.operator_second_factor != 0;
+        if has_pool_wide && !params.id.is_default() {
+            return Err(invalid(
+                "`registration` and `operator_second_factor` apply to the whole pool; set them in \
+                 [settings]"
+                    .into(),
+            ));
+        }
+        check_settings(&settings, params).map_err(|rejection| invalid(rejection.to_string()))?;
         Ok(settings)
     }
 }
 
 pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigError> {
-    let Choice(scheme) = Choice::named(name).map_err(|problem| wrong(key, problem))?;
+    let Choice(scheme) = Choice::named(name).map_err(|problem| ConfigError::value(key, problem))?;
     Ok(scheme)
-}
-
-fn wrong(key: &'static str, problem: impl ToString) -> ConfigError {
-    let problem = problem.to_string();
-    ConfigError::Value { key, problem }
 }

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 
 use ipnet::IpNet;
 use raftpool_ledger::bans::BAN_MS_MAX;
-use raftpool_stratum::{BanConfig, Encryption, Listener, Speaks};
+use raftpool_stratum::{BanConfig, Encryption, Listener, Protocol};
+use raftpool_xelis_mining::{GETWORK, XATUM};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -265,9 +266,9 @@ impl StratumSection {
             Ok(Listener {
                 address: section.address,
                 speaks: match section.dialect {
-                    DialectMode::Stratum => Speaks::Stratum,
-                    DialectMode::Xatum => Speaks::Xatum,
-                    DialectMode::Getwork => Speaks::Getwork,
+                    DialectMode::Stratum => Protocol::STRATUM,
+                    DialectMode::Xatum => XATUM,
+                    DialectMode::Getwork => GETWORK,
                 },
                 encryption: match section.encryption {
                     None => self.usual_encryption(),
@@ -385,7 +386,7 @@ impl StratumSection {
             ),
         )?;
         require(
-            listener.speaks != Speaks::Xatum
+            listener.speaks != XATUM
                 || listener.encryption != Encryption::Plain
                 || !listener.proxied_from.is_empty(),
             "stratum.listener.dialect",

@@ -3,12 +3,15 @@
 
 mod accounts;
 mod aliases;
+mod coins;
 mod forms;
+mod monero;
 mod price;
 
 use std::path::Path;
 
-use raftpool_stratum::{Encryption, Speaks};
+use raftpool_stratum::{Encryption, Protocol};
+use raftpool_xelis_mining::{GETWORK, XATUM};
 
 use super::reference::with_every_key;
 use super::{Config, ConfigError, EXAMPLE, example, reference};
@@ -156,12 +159,12 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
         config.raw.stratum.listeners().unwrap()[1].speaks
     };
     let one = |keys: &str| listener(&format!("address = \"127.0.0.1:0\"\n{keys}\n"));
-    assert_eq!(speaks(&one("")), Speaks::Stratum);
-    assert_eq!(speaks(&one("dialect = \"getwork\"")), Speaks::Getwork);
+    assert_eq!(speaks(&one("")), Protocol::STRATUM);
+    assert_eq!(speaks(&one("dialect = \"getwork\"")), GETWORK);
     let xatum = one("dialect = \"xatum\"");
-    assert_eq!(speaks(&format!("{xatum}{tls}")), Speaks::Xatum);
+    assert_eq!(speaks(&format!("{xatum}{tls}")), XATUM);
     let proxied = one("dialect = \"xatum\"\nproxied_from = [\"10.0.0.0/8\"]");
-    assert_eq!(speaks(&proxied), Speaks::Xatum);
+    assert_eq!(speaks(&proxied), XATUM);
 
     for (keys, expected) in [
         ("dialect = \"xatum\"", "which miners support only over TLS"),

@@ -4,6 +4,7 @@
 //! order is drawn anew for each answer: the chance of a node to come first is in proportion to
 //! `1 / (connections + 10)`. The 10 keeps an empty node from getting everybody at once.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::SystemTime;
 
@@ -31,6 +32,8 @@ pub(crate) struct Host {
 #[derive(Debug, Clone)]
 pub(crate) struct Roster {
     hosts: Vec<Host>,
+    /// The members as seen by each coin, by its name; empty in a pool with one coin.
+    coins: BTreeMap<String, Roster>,
     /// Serial number of the zone: seconds since the Unix epoch when this was first so.
     pub(super) serial: u32,
 }
@@ -48,9 +51,25 @@ impl Roster {
         let seconds = since.map_or(0, |since| since.as_secs());
         Self {
             hosts,
+            coins: BTreeMap::new(),
             // Serial numbers wrap around by definition.
             serial: (seconds & u64::from(u32::MAX)) as u32,
         }
+    }
+
+    /// The same roster with a name for each coin, which points to the nodes that serve that coin.
+    pub(crate) fn with_coins(self, coins: BTreeMap<String, Vec<Host>>) -> Self {
+        let coins = coins.into_iter();
+        let coins = coins.map(|(name, hosts)| (name, Self::new(hosts)));
+        let coins = coins.collect();
+        Self { coins, ..self }
+    }
+
+    /// The roster of a coin's name. Until the members are known, every supported coin has an empty one,
+    /// so that resolvers do not cache the absence of its name.
+    pub(super) fn of_coin(&self, name: &str) -> Option<&Self> {
+        let is_pending = self.hosts.is_empty() && crate::coins::find(name).is_some();
+        self.coins.get(name).or(is_pending.then_some(self))
     }
 
     /// The addresses of one family that the pool's name points to, in the order to tell them. When

@@ -1,4 +1,4 @@
-//! What the zone has: the pool's name, a name for each node, and what the configuration adds.
+//! What the zone has: the pool's name, a name for each node and coin, and what the configuration adds.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -142,7 +142,7 @@ impl Zone {
         let wants_addresses = matches!(kind, RecordType::A | RecordType::AAAA);
         let is_too_early = match self.node_of(name) {
             Some(id) => roster.is_open(id),
-            None => wants_addresses && *name == self.apex && roster.is_blank(),
+            None => wants_addresses && self.pool_at(name, roster).is_some_and(Roster::is_blank),
         };
         if is_too_early {
             return Reply::failed(ResponseCode::ServFail);
@@ -172,14 +172,20 @@ impl Zone {
         let is_apex = *name == self.apex;
         let texts = self.texts_at(name);
         let node = self.node_of(name).and_then(|id| roster.addresses_of(id));
-        if !is_apex && texts.is_none() && node.is_none() && !self.has_names_below(name) {
+        let pool = self.pool_at(name, roster);
+        if pool.is_none() && texts.is_none() && node.is_none() && !self.has_names_below(name) {
             return None;
+        }
+        if let Some(pool) = pool {
+            match kind {
+                RecordType::A => return Some(self.shuffled(name, pool, IpAddr::is_ipv4)),
+                RecordType::AAAA => return Some(self.shuffled(name, pool, IpAddr::is_ipv6)),
+                _ => {}
+            }
         }
         Some(match (kind, node) {
             (RecordType::A, Some(addresses)) => stable(name, addresses, IpAddr::is_ipv4),
             (RecordType::AAAA, Some(addresses)) => stable(name, addresses, IpAddr::is_ipv6),
-            (RecordType::A, None) if is_apex => self.shuffled(name, roster, IpAddr::is_ipv4),
-            (RecordType::AAAA, None) if is_apex => self.shuffled(name, roster, IpAddr::is_ipv6),
             (RecordType::NS, _) if is_apex => {
                 let servers = self.name_servers.iter().cloned();
                 let record = |server| record(name, STABLE_TTL_S, RData::NS(NS(server)));
@@ -187,7 +193,7 @@ impl Zone {
             }
             (RecordType::SOA, _) if is_apex => vec![self.soa(roster)],
             // The most amplifying question, which nobody needs answered: one small record says so.
-            (RecordType::ANY, _) if is_apex || node.is_some() || texts.is_some() => {
+            (RecordType::ANY, _) if pool.is_some() || node.is_some() || texts.is_some() => {
                 let refusal = HINFO::new(ANY_REFUSED.into(), String::new());
                 vec![record(name, STABLE_TTL_S, RData::HINFO(refusal))]
             }
@@ -238,14 +244,27 @@ impl Zone {
         record(&self.apex, self.ttl_s, RData::SOA(soa))
     }
 
-    /// The id in `node-N` below the apex.
-    fn node_of(&self, name: &Name) -> Option<u64> {
+    /// The nodes that the pool's name or a coin's name points to.
+    fn pool_at<'a>(&self, name: &Name, roster: &'a Roster) -> Option<&'a Roster> {
+        match *name == self.apex {
+            true => Some(roster),
+            false => roster.of_coin(&self.label_of(name)?),
+        }
+    }
+
+    /// The label of a name directly below the apex, in lower case.
+    fn label_of(&self, name: &Name) -> Option<String> {
         if !self.apex.zone_of(name) || name.num_labels() != self.apex.num_labels() + 1 {
             return None;
         }
         let label = std::str::from_utf8(name.iter().next()?).ok()?;
-        let id = label.to_ascii_lowercase();
-        let id = id.strip_prefix(NODE_PREFIX)?;
+        Some(label.to_ascii_lowercase())
+    }
+
+    /// The id in `node-N` below the apex.
+    fn node_of(&self, name: &Name) -> Option<u64> {
+        let label = self.label_of(name)?;
+        let id = label.strip_prefix(NODE_PREFIX)?;
         // One name for one node.
         id.parse()
             .ok()
@@ -352,6 +371,28 @@ mod tests {
             .collect();
         answers.sort();
         (reply.code, answers, reply.authority.is_some())
+    }
+
+    #[test]
+    fn the_name_of_a_coin_points_to_the_nodes_that_serve_it() {
+        let host = |id: u8| Host {
+            id: id.into(),
+            addresses: vec![IpAddr::from([192, 0, 2, id])],
+            is_known: true,
+            is_ready: id == 2,
+            connections: 0,
+        };
+        let reply = |text: &str, roster: &Roster| {
+            let name = Name::from_ascii(text).unwrap();
+            zone().reply(&name, RecordType::A, DNSClass::IN, roster)
+        };
+        let coins = BTreeMap::from([("other".to_owned(), vec![host(1), host(2)])]);
+        let answers = reply("Other.pool.example.", &roster().with_coins(coins)).answers;
+        let addresses: Vec<_> = answers.iter().map(|it| it.data.to_string()).collect();
+        assert_eq!(addresses, ["192.0.2.2"]);
+        let code = |roster: &Roster| reply("xelis.pool.example.", roster).code;
+        assert_eq!(code(&roster()), ResponseCode::NXDomain);
+        assert_eq!(code(&Roster::default()), ResponseCode::ServFail);
     }
 
     #[test]

@@ -25,7 +25,7 @@ pub(crate) enum Severity {
 
 /// One finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct Finding {
+pub struct Finding {
     /// How bad it is.
     pub(crate) severity: Severity,
     /// What was looked at.
@@ -96,7 +96,7 @@ pub(crate) fn listing(findings: &[Finding]) -> String {
 }
 
 /// An error and its causes on one line.
-pub(super) fn chain_of(error: impl Into<anyhow::Error>) -> String {
+pub(crate) fn chain_of(error: impl Into<anyhow::Error>) -> String {
     crate::words::chain_of(&error.into())
 }
 

@@ -129,9 +129,9 @@ async fn ports(config: &Config) -> Vec<Finding> {
             bound = UdpSocket::bind(address).await.map(drop);
         }
         findings.push(match bound {
-            Ok(()) => Finding::fine(key, format!("{address} is available")),
+            Ok(()) => Finding::fine(&key, format!("{address} is available")),
             Err(error) => Finding::problem(
-                key,
+                &key,
                 format!("{address}: {}", chain_of(error)),
                 "stop the process that uses this port, choose another address, or allow binding \
                  to ports below 1024 (CAP_NET_BIND_SERVICE)",

@@ -8,6 +8,7 @@ use raftpool_api::{At, paths};
 use super::finding::{Finding, chain_of};
 use crate::admin_client::{AdminClient, is_not_running, is_unreadable};
 use crate::node::KEY_FAULT;
+use crate::pool_coin::PoolCoin;
 
 /// What was seen of a node.
 pub(super) struct Seen {
@@ -40,11 +41,18 @@ pub(super) async fn examine(client: &AdminClient) -> Seen {
             };
         }
     };
-    match client.get(paths::STATUS).await {
-        Ok(At { value: status, .. }) => findings.extend(of_payouts(&status)),
-        Err(error) => {
-            let advice = "check the node's log: it cannot read its ledger";
-            findings.push(Finding::problem("payouts", chain_of(error), advice));
+    // If the list of coins is unreadable, so is the status, which reports it.
+    let coins = client.coins().await;
+    for coin in coins.unwrap_or_else(|_| vec![PoolCoin::default()]) {
+        let client = client.for_coin(coin);
+        let coin = client.coin();
+        match client.get(paths::STATUS).await {
+            Ok(At { value: status, .. }) => findings.extend(of_payouts(&status, coin)),
+            Err(error) => {
+                let advice = "check the node's log: it cannot read its ledger";
+                let subject = coin.key("payouts");
+                findings.push(Finding::problem(&subject, chain_of(error), advice));
+            }
         }
     }
     Seen {
@@ -142,31 +150,36 @@ fn of_distances(status: &ClusterStatus) -> Option<Finding> {
     })
 }
 
-fn of_payouts(status: &Status) -> Vec<Finding> {
-    let mut findings = Vec::new();
+fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
+    let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
     if let Some(reason) = &status.payouts_paused_reason {
-        let advice = "run `raftpool payout status` for details, or `raftpool payout resume` to \
-                      resume payouts";
+        let (show, resume) = (coin.command("payout status"), coin.command("payout resume"));
+        let advice = format!("run {show} for details, or {resume} to resume payouts");
         let seen = format!("paused: {reason}");
-        findings.push(Finding::warning("payouts", seen, advice));
+        findings.push(Finding::warning(&subject, seen, &advice));
     }
     if let Some(open) = &status.open_payout {
         // Alarms are among the problems of the cluster; this is what it looks like before there is one.
         if let Some(step) = &status.payout_step {
             let seen = format!("payout {}: {step}", open.summary.id);
-            findings.push(Finding::fine("payouts", seen));
+            findings.push(Finding::fine(&subject, seen));
         }
-        if open.summary.awaits_approval {
-            let advice = "run `raftpool payout approve` or `raftpool payout reject`";
+        let mut all = status.open_payouts.iter();
+        if open.summary.awaits_approval || all.any(|open| open.payout.summary.awaits_approval) {
+            let (approve, reject) = (
+                coin.command("payout approve"),
+                coin.command("payout reject"),
+            );
+            let advice = format!("run {approve} or {reject}");
             let seen = "a payout is awaiting approval";
-            findings.push(Finding::warning("payouts", seen, advice));
+            findings.push(Finding::warning(&subject, seen, &advice));
         }
     }
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
         let seen = format!("{strays} stray blocks pay the pool but are not in the ledger");
-        let advice = "list them with `raftpool block list-stray`";
-        findings.push(Finding::warning("blocks", seen, advice));
+        let advice = format!("list them with {}", coin.command("block list-stray"));
+        findings.push(Finding::warning(&coin.key("blocks"), seen, &advice));
     }
     findings
 }

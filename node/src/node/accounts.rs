@@ -5,6 +5,7 @@ pub(super) mod handover;
 pub(super) mod keys;
 mod notifier;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::Context;
@@ -24,7 +25,8 @@ pub(super) struct NodeAccounts {
     pub(super) keys: Arc<Keyring>,
     ways: Arc<Ways>,
     site_url: Option<String>,
-    explorer_transaction_url: Option<String>,
+    /// The explorers' URL templates for a transaction, by the name of the coin.
+    transaction_urls: BTreeMap<String, String>,
 }
 
 impl NodeAccounts {
@@ -51,8 +53,16 @@ impl NodeAccounts {
             api: Accounts::start(parts).context("cannot start the accounts service")?,
             keys,
             ways,
-            explorer_transaction_url: config.public.explorer_transaction_url.clone(),
+            transaction_urls: transaction_urls(&config),
             site_url: config.site_url(),
         }))
     }
+}
+
+fn transaction_urls(config: &RawConfig) -> BTreeMap<String, String> {
+    let urls = config.coin_configs().into_iter().filter_map(|coin| {
+        let name = coin.kind.coin().name.clone();
+        Some((name, coin.sections.public.explorer_transaction_url?))
+    });
+    urls.collect()
 }

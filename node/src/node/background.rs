@@ -5,18 +5,19 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use prometheus::Registry;
-use raftpool_api::{ClusterControl, DrainControl};
+use raftpool_api::DrainControl;
 use raftpool_notify::Metrics;
 use raftpool_raft::RaftNode;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::accounts::{NodeAccounts, Notifier, handover};
+use super::cluster_admin::ClusterAdmin;
 use super::health_watch::HealthWatch;
 use super::price::PriceFeed;
 use super::timekeeper::Timekeeper;
 use super::vitals::{Lookout, Seen};
-use super::xelis::daemon_clients;
+use crate::coins::ChainClock;
 use crate::config::Config;
 use crate::system::SystemClock;
 
@@ -30,7 +31,7 @@ impl Background {
         config: &Config,
         raft: &Arc<RaftNode>,
         registry: &Registry,
-        (control, drain): (Arc<dyn ClusterControl>, Arc<dyn DrainControl>),
+        (admin, drain): (Arc<ClusterAdmin>, Arc<dyn DrainControl>),
         accounts: Option<NodeAccounts>,
         seen: Arc<Seen>,
     ) -> anyhow::Result<Self> {
@@ -41,30 +42,31 @@ impl Background {
         seen.notifications.get_or_init(|| metrics.clone());
         let time = Timekeeper::new(
             raft.clone(),
-            daemon_clients(config)?,
+            ChainClock::new(&config.coin(None)?)?,
             seen.clone(),
             registry,
         )?;
-        let health = HealthWatch::new(control.clone(), drain, seen.clone(), registry)?;
+        let health = HealthWatch::new(admin.clone(), drain, seen.clone())?;
         let directory = config.raw.node.data_directory.clone();
-        let lookout = Lookout::new(
-            raft.clone(),
-            keys,
-            registry.clone(),
-            directory,
-            seen.clone(),
-        )?;
+        let coins = admin.coins.clone();
+        let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
-        if let Some(section) = config.raw.price.clone() {
-            let feed = PriceFeed::new(section, raft.clone(), Arc::new(SystemClock))
+        for coin in coins.iter() {
+            let own = coin.config.as_ref();
+            let Some(section) = own.and_then(|own| own.sections.price.clone()) else {
+                continue;
+            };
+            let feed = PriceFeed::new(section, coin.cluster.clone(), Arc::new(SystemClock))
                 .context("cannot start the price feed")?;
-            let polling = stop.clone().run_until_cancelled_owned(feed.run(seen));
+            let polling = stop
+                .clone()
+                .run_until_cancelled_owned(feed.run(coin.clone()));
             tasks.spawn(async move {
                 polling.await;
             });
         }
         tasks.spawn(lookout.run(stop.clone()));
-        let handover = handover::run(raft.clone(), control.clone(), fit.clone());
+        let handover = handover::run(raft.clone(), admin.control(&coins[0]), fit.clone());
         let endless = async { tokio::join!(time.run(), health.run(), handover) };
         let endless = stop.clone().run_until_cancelled_owned(endless);
         tasks.spawn(async move {
@@ -74,7 +76,7 @@ impl Background {
             let notifier = Notifier {
                 accounts,
                 cluster: raft.clone(),
-                control,
+                controls: Vec::from_iter(coins.iter().map(|it| (it.id, admin.control(it)))),
                 metrics,
             };
             tasks.spawn(notifier.run(fit, stop.clone()));

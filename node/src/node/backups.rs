@@ -152,10 +152,16 @@ impl Backups {
         newest.as_ref().map_or(0, |backup| backup.made_at_ms)
     }
 
-    /// Payouts that are final, as far as this node knows.
+    /// The number of final payouts of all coins, as far as this node knows.
     fn payouts(&self) -> Option<u64> {
-        let totals = read(&*self.raft, |state| LedgerView::new(state).totals());
-        totals.ok().map(|totals| totals.payouts)
+        let count = read(&*self.raft, |state| {
+            let (view, mut count) = (LedgerView::new(state), 0);
+            for coin in view.coins()? {
+                count += view.in_coin(coin.params.id, |view| view.totals())?.payouts;
+            }
+            Ok(count)
+        });
+        count.ok()
     }
 
     async fn make(&self) -> Result<BackupMade, String> {

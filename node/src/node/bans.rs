@@ -7,21 +7,27 @@ use raftpool_api::LocalBans;
 use raftpool_api::dto::ban::NodeBan;
 use raftpool_stratum::{LocalBan, LocalBanOf};
 
-use super::serving::Slot;
+use super::coin::NodeCoin;
 
 /// The bans of the miners' side, once it runs.
-pub(super) struct NodeBans(pub(super) Arc<Slot>);
+pub(super) struct NodeBans(pub(super) Arc<NodeCoin>);
 
 impl NodeBans {
     fn lift(&self, who: &LocalBanOf) -> bool {
-        let is_lifted = self.0.look(|serving| serving.stratum.lift_local_ban(who));
+        let is_lifted = self
+            .0
+            .serving
+            .look_mining(|mining| mining.stratum.lift_local_ban(who));
         is_lifted.unwrap_or(false)
     }
 }
 
 impl LocalBans for NodeBans {
     fn list(&self) -> Vec<NodeBan> {
-        let bans = self.0.look(|serving| serving.stratum.local_bans());
+        let bans = self
+            .0
+            .serving
+            .look_mining(|mining| mining.stratum.local_bans());
         bans.unwrap_or_default().into_iter().map(shown).collect()
     }
 

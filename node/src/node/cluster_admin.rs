@@ -2,37 +2,35 @@
 
 mod connections;
 mod describe;
+mod status;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
 use prost::Message;
-use raftpool_api::control::{Connections, ConnectionsQuery};
-use raftpool_api::dto::cluster::{ClusterStatus, Health, MemberChange};
-use raftpool_api::panel::judge;
-use raftpool_api::{ChangeRefusal, ClusterControl, MemberChanged};
-use raftpool_ledger::cluster::{BoxFuture, read};
-use raftpool_ledger::view::LedgerView;
+use raftpool_api::dto::cluster::MemberChange;
+use raftpool_api::{ClusterControl, MemberChanged};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{
-    ClockRequest, ClockResponse, NodeReport, NodeRequest, NodeResponse, ReportRequest,
+    ClockRequest, ClockResponse, CoinMessage, NodeReport, NodeRequest, NodeResponse, ReportRequest,
 };
 use raftpool_raft::{ChangeError, Member, NodeStatus, PeerService, RaftNode};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::facts::waiting_for;
+use super::coin::{NodeCoin, NodeCoins};
 use super::report::Reporter;
 use super::timekeeper::set_time;
-use super::xelis::DaemonServer;
 use crate::https::Shared;
-use crate::system::{now_ms, wall_ms};
-use describe::describe;
+use crate::system::wall_ms;
+use connections::own_connections;
+use status::{CoinControl, Statuses};
 
 /// For one node's report.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -48,18 +46,22 @@ const NEWCOMER_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) struct ClusterAdmin {
     raft: Arc<RaftNode>,
     reporter: Arc<Reporter>,
-    daemons: OnceLock<DaemonServer>,
+    pub(super) coins: NodeCoins,
     certificate: OnceLock<Arc<Shared>>,
-    newest: Mutex<Option<(Instant, ClusterStatus)>>,
+    newest: Mutex<Option<(Instant, Statuses)>>,
 }
 
 impl ClusterAdmin {
     /// Begins to answer the other nodes.
-    pub(super) fn start(raft: Arc<RaftNode>, reporter: Arc<Reporter>) -> Arc<Self> {
+    pub(super) fn start(
+        raft: Arc<RaftNode>,
+        reporter: Arc<Reporter>,
+        coins: NodeCoins,
+    ) -> Arc<Self> {
         let admin = Arc::new(Self {
             raft: raft.clone(),
             reporter,
-            daemons: OnceLock::new(),
+            coins,
             certificate: OnceLock::new(),
             newest: Mutex::default(),
         });
@@ -67,10 +69,10 @@ impl ClusterAdmin {
         admin
     }
 
-    /// Lets the other nodes use this node's daemons.
-    pub(super) fn lend_daemons(&self, daemons: DaemonServer) {
-        // They are the same while the process lives.
-        let _ = self.daemons.set(daemons);
+    /// The cluster as the API of one coin sees it.
+    pub(super) fn control(self: &Arc<Self>, coin: &Arc<NodeCoin>) -> Arc<dyn ClusterControl> {
+        let (admin, coin) = (self.clone(), coin.clone());
+        Arc::new(CoinControl { admin, coin })
     }
 
     /// Has the nodes of the same name share their certificate, if this one takes part in that.
@@ -87,27 +89,20 @@ impl ClusterAdmin {
     }
 
     async fn answer(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
-        let request = NodeRequest::decode(request).map_err(|error| error.to_string())?;
-        let response = match request.request {
-            Some(Request::Report(ReportRequest {})) => Response::Report(self.reporter.report()),
-            Some(Request::Clock(ClockRequest {})) => {
+        let response = match decode(&request)? {
+            Request::Report(ReportRequest {}) => Response::Report(self.reporter.report()),
+            Request::Clock(ClockRequest {}) => {
                 Response::Clock(ClockResponse { wall_ms: wall_ms() })
             }
-            Some(Request::Connections(request)) => {
-                Response::Connections(self.own_connections(&request))
+            Request::Coin(CoinMessage { coin, message }) => {
+                let id = CoinId::new(coin);
+                let own = self.coins.iter().find(|own| own.id == id);
+                let own = own.ok_or("this version does not support the coin")?;
+                let request = decode(&message)?;
+                let message = encode(respond_for(own, from_node, request).await?);
+                Response::Coin(CoinMessage { coin, message })
             }
-            Some(Request::Daemon(request)) => {
-                let daemons = self.daemons.get();
-                let daemons = daemons
-                    .ok_or("this node is still starting and has no daemon connections yet")?;
-                Response::Daemon(daemons.answer(from_node, request).await?)
-            }
-            Some(Request::Wallet(request)) => {
-                let wallet = self.reporter.serving.look(|serving| serving.wallet.clone());
-                let wallet = wallet.flatten().ok_or("this node has no wallet")?;
-                Response::Wallet(wallet.answer(from_node, request).await?)
-            }
-            Some(Request::SiteCertificate(request)) => {
+            Request::SiteCertificate(request) => {
                 let shared = self.certificate().cloned();
                 let shared = shared.ok_or("this node has no [api.tls.acme] section")?;
                 // It hands out a private key, and takes one: only where orders come from.
@@ -121,12 +116,9 @@ impl ClusterAdmin {
                         .map_err(|_| "this node is shutting down")??,
                 )
             }
-            None => return Err("this version does not support the request type".into()),
+            request => respond_for(&self.coins[0], from_node, request).await?,
         };
-        let response = NodeResponse {
-            response: Some(response),
-        };
-        Ok(response.encode_to_vec().into())
+        Ok(encode(response).into())
     }
 
     /// A member's report, or why there is none.
@@ -146,52 +138,6 @@ impl ClusterAdmin {
                 "cannot decode the node's status report; the versions may be incompatible".into(),
             ),
         }
-    }
-
-    /// The cluster as it is now, whatever was known before.
-    pub(super) async fn look_again(&self) -> ClusterStatus {
-        let mut newest = self.newest.lock().await;
-        let status = self.survey().await;
-        *newest = Some((Instant::now(), status.clone()));
-        status
-    }
-
-    async fn survey(&self) -> ClusterStatus {
-        let survey = self.raft.survey().await;
-        let status = self.raft.status();
-        let asked = survey.iter().map(|(member, _)| self.report_of(member));
-        let reports = join_all(asked).await;
-        let compared_index = newest_common_checkpoint(&survey);
-        let nodes: Vec<_> = survey
-            .into_iter()
-            .zip(reports)
-            .map(|((member, said), report)| {
-                let round_trip = status.round_trips.get(&member.node_id).copied();
-                let mut node = describe(member, said, report, compared_index);
-                node.round_trip_ms = round_trip.map(in_ms);
-                node
-            })
-            .collect();
-        let leadership = self.raft.leadership();
-        let mut cluster = ClusterStatus {
-            cluster_id: hex::encode(self.raft.identity().cluster_id),
-            node_id: leadership.node_id,
-            is_member: status.joined,
-            waiting_for: (!status.joined).then(|| waiting_for(&self.raft)),
-            health: Health::Healthy,
-            leader_id: leadership.leader_id,
-            term: leadership.term,
-            next_node_id: self.raft.ids_up_to() + 1,
-            round_trip_max_ms: Some(in_ms(self.raft.round_trip_max())),
-            finalized_version: Some(status.finalized_version).filter(|version| *version > 0),
-            problems: Vec::new(),
-            findings: Vec::new(),
-            nodes,
-        };
-        // A ledger that cannot be read is a finding of its own.
-        let paused = read(&*self.raft, |state| LedgerView::new(state).payouts_paused());
-        judge(&mut cluster, paused.ok().flatten().as_deref(), now_ms());
-        cluster
     }
 
     async fn make(
@@ -324,44 +270,29 @@ impl ClusterAdmin {
     }
 }
 
-impl ClusterControl for ClusterAdmin {
-    fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections> {
-        Box::pin(self.collect_connections(query))
+/// Handles a request that concerns one coin.
+async fn respond_for(
+    coin: &NodeCoin,
+    from_node: u64,
+    request: Request,
+) -> Result<Response, String> {
+    if let Request::Connections(request) = &request {
+        return Ok(Response::Connections(own_connections(coin, request)));
     }
+    let chain = coin.serving.look(|serving| serving.chain.clone());
+    let chain = chain.ok_or("this node is still starting and has no daemon connections yet")?;
+    chain.respond(from_node, request).await
+}
 
-    fn share_interval_ms(&self) -> u64 {
-        self.reporter.seen.share_interval.lock().longest_ms()
-    }
+fn decode(request: &[u8]) -> Result<Request, String> {
+    let request = NodeRequest::decode(request).map_err(|error| error.to_string())?;
+    let unknown = || "this version does not support the request type".to_owned();
+    request.request.ok_or_else(unknown)
+}
 
-    fn status(&self) -> BoxFuture<'_, ClusterStatus> {
-        Box::pin(async {
-            let mut newest = self.newest.lock().await;
-            if let Some((at, status)) = &*newest
-                && at.elapsed() < STATUS_REUSE
-            {
-                return status.clone();
-            }
-            let status = self.survey().await;
-            *newest = Some((Instant::now(), status.clone()));
-            status
-        })
-    }
-
-    fn change(
-        &self,
-        change: MemberChange,
-        author: String,
-    ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>> {
-        Box::pin(async {
-            let made = self.make(change, author).await;
-            *self.newest.lock().await = None;
-            made.map_err(|error| match error {
-                ChangeError::NotLed(reason) => ChangeRefusal::NotLed(reason),
-                ChangeError::Refused(reason) => ChangeRefusal::Refused(reason),
-                ChangeError::Unknown(reason) => ChangeRefusal::Unknown(reason),
-            })
-        })
-    }
+fn encode(response: Response) -> Vec<u8> {
+    let response = Some(response);
+    NodeResponse { response }.encode_to_vec()
 }
 
 /// What answers other nodes. It does not keep what holds the node alive.

@@ -12,6 +12,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::ClusterStatus;
@@ -20,12 +21,12 @@ use raftpool_api::dto::names::DrainPhase as Phase;
 use raftpool_api::dto::word::{Word, Words};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::CoinId;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::MinersExit;
 use tokio::task::JoinHandle;
 
 use super::cluster_admin::ClusterAdmin;
-use super::serving::Slot;
 use crate::system::now_ms;
 
 /// Between two looks at who leads, while the node drains.
@@ -96,7 +97,6 @@ impl Drop for Asking {
 #[derive(Clone)]
 pub(super) struct Drainer {
     raft: Arc<RaftNode>,
-    serving: Arc<Slot>,
     cluster_admin: Arc<ClusterAdmin>,
     mark: DrainMark,
     times: DrainTimes,
@@ -106,14 +106,12 @@ pub(super) struct Drainer {
 impl Drainer {
     pub(super) fn new(
         raft: Arc<RaftNode>,
-        serving: Arc<Slot>,
         cluster_admin: Arc<ClusterAdmin>,
         mark: DrainMark,
         times: DrainTimes,
     ) -> Self {
         Self {
             raft,
-            serving,
             cluster_admin,
             mark,
             times,
@@ -145,16 +143,18 @@ impl Drainer {
 
     /// Whether another node serves miners.
     async fn has_company(&self) -> bool {
-        if self.raft.peer_address().is_none() || self.exit().is_none() {
+        if self.raft.peer_address().is_none() || self.exits().is_empty() {
             return false;
         }
-        let status = self.cluster_admin.look_again().await;
-        let mut nodes = status.nodes.iter();
-        nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
+        let statuses = self.cluster_admin.look_again().await;
+        statuses.values().any(is_served_elsewhere)
     }
 
-    fn exit(&self) -> Option<MinersExit> {
-        self.serving.look(|serving| serving.stratum.exit())
+    /// One for each coin that this node mines.
+    fn exits(&self) -> Vec<MinersExit> {
+        let coins = self.cluster_admin.coins.iter();
+        let exits = coins.filter_map(|coin| coin.serving.look_mining(|it| it.stratum.exit()));
+        exits.collect()
     }
 
     /// From "not ready" to "drained".
@@ -162,20 +162,14 @@ impl Drainer {
         self.mark.set(Some(Phase::Waiting));
         tokio::time::sleep(wait).await;
         self.mark.set(Some(Phase::Leaving));
-        let exit = self.exit();
-        if let Some(exit) = &exit {
-            exit.close();
-        }
+        let exits = self.exits();
+        exits.iter().for_each(MinersExit::close);
         if !self.raft.hand_over().await {
             tracing::warn!("draining, but no other voter is ready to take over leadership");
         }
-        let going = async {
-            if let Some(exit) = exit {
-                exit.let_go(over).await;
-            }
-        };
+        let going: Vec<_> = exits.iter().map(|exit| exit.let_go(over)).collect();
         tokio::select! {
-            () = going => {}
+            _ = join_all(going) => {}
             () = self.stay_out_of_the_lead() => {}
         }
         self.mark.set(Some(Phase::Drained));
@@ -204,21 +198,26 @@ impl Drainer {
 
     /// Why the node may not be drained now.
     async fn obstacle(&self) -> Option<String> {
-        let status = self.cluster_admin.look_again().await;
-        obstacle_in(&status)
+        let statuses = self.cluster_admin.look_again().await;
+        obstacle_in(&statuses[&CoinId::DEFAULT]).or_else(|| {
+            let coins = self.cluster_admin.coins.iter();
+            let mut mined = coins.filter(|coin| coin.serving.stratum_addresses().is_some());
+            let coin = mined.find(|coin| !is_served_elsewhere(&statuses[&coin.id]))?;
+            Some(format!("no other node serves {} miners", coin.name()))
+        })
     }
 
     fn now(&self) -> DrainStatus {
         let leadership = self.raft.leadership();
-        let connections = self.exit().map(|exit| exit.connections());
+        let exits = self.exits();
         let mark = self.mark.get();
         DrainStatus {
             node_id: leadership.node_id,
             drain_phase: mark.map(|(phase, _)| phase.into()),
             since_ms: mark.map(|(_, since_ms)| since_ms),
-            connections: connections.unwrap_or(0) as u64,
+            connections: exits.iter().map(|exit| exit.connections() as u64).sum(),
             is_leader: leadership.is_leader(),
-            serving: connections.is_some(),
+            serving: !exits.is_empty(),
         }
     }
 }
@@ -257,10 +256,9 @@ impl DrainControl for Drainer {
     fn undrain(&self) -> DrainStatus {
         self.give_up();
         self.raft.stand_for_election(true);
-        if let Some(exit) = self.exit() {
-            exit.open();
-        }
+        // The mark goes first: a coin that starts meanwhile closes its server while it stands.
         self.mark.set(None);
+        self.exits().iter().for_each(MinersExit::open);
         tracing::info!("node returned to service");
         self.now()
     }
@@ -268,6 +266,12 @@ impl DrainControl for Drainer {
     fn status(&self) -> DrainStatus {
         self.now()
     }
+}
+
+/// Whether another node serves the miners of this status's coin.
+fn is_served_elsewhere(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
 }
 
 /// What speaks against draining the node that gave this answer.

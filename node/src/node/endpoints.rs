@@ -4,28 +4,23 @@ use std::net::SocketAddr;
 
 use raftpool_ledger::view::scheme_name;
 use raftpool_proto::node::MinerEndpoint;
-use raftpool_stratum::{Encryption, Listener, Speaks};
+use raftpool_stratum::{Encryption, Listener};
 
-use crate::config::{Config, ConfigError};
+use crate::config::{CoinConfig, ConfigError};
 
 /// The listeners for miners, in the order of the configuration, and getwork of the API's listener.
 ///
 /// # Errors
 /// When a listener names an unknown scheme.
 pub(super) fn of(
-    config: &Config,
+    config: &CoinConfig,
     addresses: &[SocketAddr],
 ) -> Result<Vec<MinerEndpoint>, ConfigError> {
-    let host = config.raw.public.miner_host.as_deref();
-    let starting_difficulty = config.raw.stratum.starting_difficulty;
-    let listeners = config.raw.stratum.listeners()?.into_iter();
+    let host = config.sections.public.miner_host.as_deref();
+    let starting_difficulty = config.sections.stratum.starting_difficulty;
+    let listeners = config.sections.stratum.listeners()?.into_iter();
     let endpoint = |(listener, address): (Listener, &SocketAddr)| MinerEndpoint {
-        protocol: match listener.speaks {
-            Speaks::Stratum => "stratum",
-            Speaks::Xatum => "xatum",
-            Speaks::Getwork => "getwork",
-        }
-        .into(),
+        protocol: listener.speaks.name().into(),
         host: host_of(host, address),
         port: address.port().into(),
         encryption: match listener.encryption {

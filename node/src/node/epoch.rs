@@ -8,12 +8,17 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use parking_lot::Mutex;
 
 const FILE: &str = "epoch";
+
+/// Each coin takes an epoch of its own, and coins start concurrently.
+static TAKING: Mutex<()> = Mutex::new(());
 
 /// Takes the epoch `wanted`, or the next one after the last that was taken, and keeps it durably
 /// before it is used.
 pub(super) fn take(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
+    let _taking = TAKING.lock();
     let path = directory.join(FILE);
     let last = match std::fs::read_to_string(&path) {
         Ok(text) => match text.trim().parse::<u64>() {

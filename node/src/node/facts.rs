@@ -4,22 +4,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::refusal;
 use raftpool_api::dto::rejects_by_name;
 use raftpool_api::dto::word::Words;
 use raftpool_api::dto::worker::Session;
-use raftpool_api::{
-    About, BuildFacts, Condition, LiveFacts, NodeFacts, PayoutFacts, TemplateFacts,
-};
-use raftpool_chain::{BLOCK_TIME_MS, STABLE_HEIGHTS};
+use raftpool_api::{BuildFacts, Condition, LiveFacts, NodeFacts, PayoutFacts};
 use raftpool_payout::{Alarm, ServiceStatus};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{RefusedWorker, SessionSnapshot};
 
+use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainMark;
-use super::serving::{Serving, Slot};
-use crate::config::Config;
+use super::serving::{Mining, Serving};
 use crate::system::{Moment, now_ms};
 use crate::words::duration;
 
@@ -36,10 +32,11 @@ const TEMPLATE_AGE_MAX_MS: u64 = 60_000;
 /// that lacks more is told as a problem, and nobody is sent to it.
 pub(super) const LAG_MAX: u64 = 1_000;
 
-/// Collects the facts from the node's parts.
+/// Collects the facts about the node and one of its coins.
 pub(super) struct Facts {
     raft: Arc<RaftNode>,
-    serving: Arc<Slot>,
+    coin: Arc<NodeCoin>,
+    coins: NodeCoins,
     drain: DrainMark,
     started: Moment,
     start: Instant,
@@ -48,37 +45,48 @@ pub(super) struct Facts {
 }
 
 impl Facts {
-    /// Begins to watch the main loop.
-    pub(super) fn start(raft: Arc<RaftNode>, serving: Arc<Slot>, drain: DrainMark) -> Arc<Self> {
+    /// Begins to watch the main loop, and returns the facts of each coin in the order of `coins`.
+    pub(super) fn start(
+        raft: &Arc<RaftNode>,
+        coins: &NodeCoins,
+        drain: &DrainMark,
+    ) -> Vec<Arc<Self>> {
         let (start, turned_ms) = (Instant::now(), Arc::new(AtomicU64::new(0)));
         tokio::spawn(turn(start, turned_ms.clone()));
-        Arc::new(Self {
-            raft,
-            serving,
-            drain,
-            started: Moment::now(),
-            start,
-            turned_ms,
-        })
+        let of_coin = |coin: &Arc<NodeCoin>| {
+            Arc::new(Self {
+                raft: raft.clone(),
+                coin: coin.clone(),
+                coins: coins.clone(),
+                drain: drain.clone(),
+                started: Moment::now(),
+                start,
+                turned_ms: turned_ms.clone(),
+            })
+        };
+        coins.iter().map(of_coin).collect()
     }
 
-    fn template(serving: &Serving) -> Option<TemplateFacts> {
-        let template = serving.chain.templates.borrow().clone()?;
-        Some(TemplateFacts {
-            height: template.height,
-            topoheight: template.topoheight,
-            network_difficulty: template.difficulty.to_string(),
-            network_hashrate: template.difficulty.per_second(BLOCK_TIME_MS).to_string(),
-            miner_reward_atomic: (template.miner_reward_atomic > 0)
-                .then_some(template.miner_reward_atomic),
-            algorithm: template.algorithm.to_string(),
-            received_at_ms: serving.chain.template_at_ms.load(Ordering::Relaxed),
-        })
+    fn serving_condition(&self) -> Condition {
+        match self.coin.serving.stratum_addresses() {
+            Some(addresses) => {
+                let detail = format!("{} miner listeners are open", addresses.len());
+                Condition::new("serving", true, detail)
+            }
+            None => Condition::new("serving", false, self.coin.waiting_for(&self.raft)),
+        }
+    }
+
+    /// Only a hint, because this coin's miners are not affected.
+    fn other_coins_condition(&self) -> Option<Condition> {
+        let others = self.coins.iter().filter(|coin| coin.id != self.coin.id);
+        let failures: Vec<_> = others.filter_map(|coin| coin.failure()).collect();
+        (!failures.is_empty()).then(|| Condition::hint("other_coins", false, failures.join("; ")))
     }
 
     fn template_condition(serving: &Serving) -> Condition {
         const NAME: &str = "template_fresh";
-        match Self::template(serving) {
+        match serving.chain.template() {
             None => Condition::new(NAME, false, "no block template yet"),
             Some(template) => {
                 let age_ms = now_ms().saturating_sub(template.received_at_ms);
@@ -123,7 +131,7 @@ impl Facts {
     }
 
     fn daemon_condition(serving: &Serving) -> Condition {
-        let health = serving.chain.local.health();
+        let health = serving.chain.daemons();
         let healthy = health.iter().filter(|daemon| daemon.healthy).count();
         let mut detail = format!("{healthy} of {} daemons are usable", health.len());
         for daemon in &health {
@@ -151,34 +159,35 @@ impl LiveFacts for Facts {
             None => Condition::new("storage", true, "the log accepts writes"),
             Some(reason) => Condition::new("storage", false, reason),
         };
-        let served = self.serving.look(|serving| {
-            let listeners = serving.stratum.local_addresses().len();
-            let listening = format!("{listeners} miner listeners are open");
-            [
-                Condition::new("serving", true, listening),
+        let mut conditions = vec![
+            storage,
+            self.lag_condition(),
+            self.drain_condition(),
+            self.serving_condition(),
+        ];
+        self.coin.serving.look(|serving| {
+            conditions.extend([
                 Self::daemon_condition(serving),
                 Self::template_condition(serving),
                 Self::payout_condition(serving),
-            ]
+            ]);
+            conditions.extend(serving.chain.conditions());
         });
-        let mut conditions = vec![storage, self.lag_condition(), self.drain_condition()];
-        match served {
-            Some(served) => conditions.extend(served),
-            None => conditions.push(Condition::new("serving", false, waiting_for(&self.raft))),
-        }
+        conditions.extend(self.other_coins_condition());
         conditions
     }
 
     fn node(&self) -> NodeFacts {
-        let facts = self.serving.look(|serving| {
-            let status = serving.payouts.status();
+        let stability_heights = self.coin.constants.stability_heights;
+        let facts = self.coin.serving.look(|serving| {
+            let (status, mining) = (serving.payouts.status(), serving.mining.as_ref());
             NodeFacts {
                 build: build(),
                 started_at_ms: self.started.ms(),
-                miner_connections: serving.stratum.connections() as u64,
-                daemons: daemons_of(serving),
-                template: Self::template(serving),
-                stability_heights: STABLE_HEIGHTS,
+                miner_connections: mining.map_or(0, |it| it.stratum.connections() as u64),
+                daemons: serving.chain.daemons(),
+                template: serving.chain.template(),
+                stability_heights,
                 payout: PayoutFacts {
                     alarms: alarms_of(&status),
                     status: status_of(status),
@@ -191,40 +200,26 @@ impl LiveFacts for Facts {
             miner_connections: 0,
             daemons: Vec::new(),
             template: None,
-            stability_heights: STABLE_HEIGHTS,
+            stability_heights,
             payout: PayoutFacts {
-                status: waiting_for(&self.raft),
+                status: self.coin.waiting_for(&self.raft),
                 alarms: Vec::new(),
             },
         })
     }
 
     fn sessions(&self, address: &str, worker: &str) -> Vec<Session> {
-        let sessions = |serving: &Serving| serving.stratum.sessions_of(address);
-        let found = self.serving.look(sessions).unwrap_or_default().into_iter();
+        let sessions = |mining: &Mining| mining.stratum.sessions_of(address);
+        let found = self.coin.serving.look_mining(sessions);
+        let found = found.unwrap_or_default().into_iter();
         let of_worker = found.filter(|session| session.worker == worker);
         of_worker.map(session).collect()
     }
 
     fn refused_workers(&self, address: &str) -> Vec<refusal::RefusedWorker> {
-        let workers = |serving: &Serving| serving.stratum.refused_workers_of(address);
-        let found = self.serving.look(workers).unwrap_or_default();
+        let workers = |mining: &Mining| mining.stratum.refused_workers_of(address);
+        let found = self.coin.serving.look_mining(workers).unwrap_or_default();
         found.into_iter().map(refused).collect()
-    }
-}
-
-/// What the operator says of the pool, and what is fixed about its chain.
-pub(super) fn about(config: &Config) -> About {
-    let public = config.raw.public.clone();
-    About {
-        pool_name: public.pool_name,
-        contact_url: public.contact_url,
-        explorer_block_url: public.explorer_block_url,
-        explorer_transaction_url: public.explorer_transaction_url,
-        explorer_address_url: public.explorer_address_url,
-        address_prefix: config.raw.pool.network.prefix(),
-        block_time_ms: BLOCK_TIME_MS,
-        miningcore_pool_ids: public.miningcore_pool_ids,
     }
 }
 
@@ -258,18 +253,6 @@ fn build() -> BuildFacts {
         version: env!("CARGO_PKG_VERSION").into(),
         revision: crate::REVISION.map(Into::into),
     }
-}
-
-/// How the node's own daemons are.
-pub(super) fn daemons_of(serving: &Serving) -> Vec<Daemon> {
-    let daemons = serving.chain.local.health().into_iter();
-    let daemons = daemons.map(|daemon| Daemon {
-        name: daemon.name,
-        healthy: daemon.healthy,
-        height: daemon.height,
-        problem: daemon.problem,
-    });
-    daemons.collect()
 }
 
 /// The newest step of the payouts, in words.

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use futures_util::StreamExt;
-use raftpool_chain::ChainError;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::{ChangeSettings, Settings, command::Body};
 use raftpool_ledger::view::LedgerView;
@@ -15,7 +14,7 @@ use raftpool_store::{Identity, stored_identity};
 use raftpool_stratum::NodeIdentity;
 
 use super::epoch;
-use crate::config::Config;
+use crate::config::{CoinConfig, Config, NodeSection};
 
 /// How long a node that starts waits for a leader before it serves without one.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -24,20 +23,28 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug, thiserror::Error)]
 pub enum FoundingError {
     /// The ledger belongs to another network or address.
-    #[error("{key} is {configured}, but this cluster was created with {stored}; {advice}")]
+    #[error("{key} is {configured}, but {origin} with {stored}; {advice}")]
     OtherPool {
         /// The configuration's key.
-        key: &'static str,
+        key: String,
         /// Its value.
         configured: String,
+        /// The event that fixed the ledger's value.
+        origin: &'static str,
         /// The ledger's value.
         stored: String,
         /// What to do.
         advice: &'static str,
     },
     /// A daemon serves another network.
-    #[error("daemon.urls")]
-    WrongNetwork(#[source] ChainError),
+    #[error("{key}")]
+    WrongNetwork {
+        /// The key that lists the daemons.
+        key: String,
+        /// What the daemon reported.
+        #[source]
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
 }
 
 /// Whose data the directory holds. A new one gets the cluster that the node's certificate names,
@@ -94,14 +101,31 @@ pub(super) async fn wait_for_settings(
     if !raft.wait_until_current(CATCH_UP_TIMEOUT).await {
         tracing::warn!("no leader yet; serving from this node's local state");
     }
-    check_settings(config, &stored)
+    check_settings(&config.coin(None)?, &stored)
 }
 
-/// Refuses a configuration that is for another pool.
-fn check_settings(config: &Config, stored: &Settings) -> anyhow::Result<()> {
-    let configured = config.raw.ledger_settings()?;
-    let advice =
-        "correct the configuration, or use a different data_directory for a different pool";
+/// Rejects a daemon that is on another network.
+pub(super) async fn check_network(config: &CoinConfig) -> Result<(), FoundingError> {
+    let checked = config.kind.check_network(config).await;
+    checked.map_err(|error| FoundingError::WrongNetwork {
+        key: config.key("daemon.urls"),
+        source: error.into(),
+    })
+}
+
+/// Rejects a configuration that is for another pool.
+pub(super) fn check_settings(config: &CoinConfig, stored: &Settings) -> anyhow::Result<()> {
+    let (configured, coin) = (config.ledger_settings()?, config.kind.coin());
+    let (origin, advice) = match coin.params.id.is_default() {
+        true => (
+            "this cluster was created",
+            "correct the configuration, or use a different data_directory for a different pool",
+        ),
+        false => (
+            "the coin was added",
+            "correct the configuration and restart the node",
+        ),
+    };
     let fixed = [
         ("pool.network", &configured.network, &stored.network),
         (
@@ -114,8 +138,9 @@ fn check_settings(config: &Config, stored: &Settings) -> anyhow::Result<()> {
         if configured != stored {
             let (configured, stored) = (configured.clone(), stored.clone());
             return Err(FoundingError::OtherPool {
-                key,
+                key: config.key(key),
                 configured,
+                origin,
                 stored,
                 advice,
             }
@@ -124,6 +149,7 @@ fn check_settings(config: &Config, stored: &Settings) -> anyhow::Result<()> {
     }
     if configured != *stored {
         tracing::warn!(
+            coin = coin.name,
             "[settings] differs from the cluster's settings, which remain in effect; run \
              `raftpool pool apply` to review and apply the changes"
         );
@@ -178,14 +204,14 @@ async fn found(cluster: &dyn Cluster, config: &Config, now_ms: u64) -> anyhow::R
 /// directory knows, also when the clock was set back.
 pub(super) fn identity(
     cluster: &dyn Cluster,
-    config: &Config,
+    node: &NodeSection,
     now_ms: u64,
 ) -> anyhow::Result<NodeIdentity> {
-    let node_id = config.raw.node.id;
+    let node_id = node.id;
     let newest = read(cluster, |state| {
         LedgerView::new(state).batches_of_node(node_id)
     })?;
     let above = newest.map_or(1, |(epoch, _)| epoch.saturating_add(1));
-    let epoch = epoch::take(&config.raw.node.data_directory, now_ms.max(above))?;
+    let epoch = epoch::take(&node.data_directory, now_ms.max(above))?;
     Ok(NodeIdentity { node_id, epoch })
 }

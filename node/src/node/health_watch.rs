@@ -1,16 +1,20 @@
 //! Acts on the health model: exports it as metrics, logs this node's findings, and drains the node while
 //! its disk is full.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
+use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::panel::{HealthFinding, Severity};
-use raftpool_api::panel::ALERTS;
-use raftpool_api::{ClusterControl, DrainControl};
+use raftpool_api::panel::{ALERTS, judge_coins};
+use raftpool_ledger::coin::{Coin, CoinId};
 
+use super::cluster_admin::ClusterAdmin;
+use super::coin::NodeCoin;
 use super::vitals::Seen;
 use crate::disk::Level;
 
@@ -19,23 +23,86 @@ const INTERVAL: Duration = Duration::from_secs(5);
 const DRAIN_OVER: Duration = Duration::from_secs(10);
 
 pub(super) struct HealthWatch {
-    control: Arc<dyn ClusterControl>,
+    admin: Arc<ClusterAdmin>,
     drain: Arc<dyn DrainControl>,
     seen: Arc<Seen>,
+    /// For the coins that the ledger has.
+    coins: BTreeMap<CoinId, CoinHealth>,
+    has_drained: bool,
+}
+
+/// The health metrics of one coin.
+struct CoinHealth {
     status: IntGauge,
     findings: IntGaugeVec,
     /// Keys of the findings that have been logged.
     logged: BTreeSet<String>,
-    has_drained: bool,
 }
 
 impl HealthWatch {
     pub(super) fn new(
-        control: Arc<dyn ClusterControl>,
+        admin: Arc<ClusterAdmin>,
         drain: Arc<dyn DrainControl>,
         seen: Arc<Seen>,
-        registry: &Registry,
     ) -> prometheus::Result<Self> {
+        let default = CoinHealth::new(&admin.coins[0].registry)?;
+        Ok(Self {
+            admin,
+            drain,
+            seen,
+            coins: BTreeMap::from([(CoinId::DEFAULT, default)]),
+            has_drained: false,
+        })
+    }
+
+    /// Never returns.
+    pub(super) async fn run(mut self) {
+        let coins = self.admin.coins.clone();
+        loop {
+            tokio::time::sleep(INTERVAL).await;
+            let statuses = self.admin.statuses().await;
+            for coin in coins.iter().filter(|coin| coin.is_added()) {
+                let mut status = statuses[&coin.id].clone();
+                if !coin.id.is_default() {
+                    // A finding about a node as a whole raises one alert, not one per coin.
+                    let own = (coin.kind.coin().clone(), status.findings.clone());
+                    judge_coins(&mut status, vec![(Coin::default(), Vec::new()), own]);
+                }
+                if let Err(error) = self.watch(coin, &status) {
+                    tracing::warn!(coin = coin.name(), %error, "cannot register health metrics");
+                }
+            }
+            self.drain_while_full().await;
+        }
+    }
+
+    fn watch(&mut self, coin: &NodeCoin, status: &ClusterStatus) -> prometheus::Result<()> {
+        let vitals = status.nodes.iter().flat_map(|node| &node.vitals);
+        let longest = vitals.filter_map(|it| it.gauges.share_interval_ms).max();
+        coin.share_interval.lock().note(longest.unwrap_or(0));
+        let health = match self.coins.entry(coin.id) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => entry.insert(CoinHealth::new(&coin.registry)?),
+        };
+        health.export(status);
+        health.log(status);
+        Ok(())
+    }
+
+    /// A node whose miners have nowhere to go serves them for as long as it can.
+    async fn drain_while_full(&mut self) {
+        let level = self.seen.disk.lock().0;
+        let is_draining = self.drain.status().drain_phase.is_some();
+        if level == Level::Full && !is_draining {
+            self.has_drained = self.drain.drain(Some(DRAIN_OVER), false).await.is_ok();
+        } else if level == Level::Enough && std::mem::take(&mut self.has_drained) {
+            self.drain.undrain();
+        }
+    }
+}
+
+impl CoinHealth {
+    fn new(registry: &Registry) -> prometheus::Result<Self> {
         let status = IntGauge::new(
             "raftpool_health_status",
             "Cluster health as seen by this node (the exit code of `cluster status`): 0 healthy, \
@@ -50,28 +117,10 @@ impl HealthWatch {
         registry.register(Box::new(status.clone()))?;
         registry.register(Box::new(findings.clone()))?;
         Ok(Self {
-            control,
-            drain,
-            seen,
             status,
             findings,
             logged: BTreeSet::new(),
-            has_drained: false,
         })
-    }
-
-    /// Never returns.
-    pub(super) async fn run(mut self) {
-        loop {
-            tokio::time::sleep(INTERVAL).await;
-            let status = self.control.status().await;
-            self.export(&status);
-            self.log(&status);
-            let vitals = status.nodes.iter().flat_map(|node| &node.vitals);
-            let longest = vitals.filter_map(|it| it.gauges.share_interval_ms).max();
-            self.seen.share_interval.lock().note(longest.unwrap_or(0));
-            self.drain_while_full().await;
-        }
     }
 
     /// Each node exports its own findings, so that an alert names the instance that it is about.
@@ -104,16 +153,5 @@ impl HealthWatch {
             tracing::warn!(runbook = finding.runbook, "{}", finding.line());
         }
         self.logged = own.map(|finding| finding.key.clone()).collect();
-    }
-
-    /// A node whose miners have nowhere to go serves them for as long as it can.
-    async fn drain_while_full(&mut self) {
-        let level = self.seen.disk.lock().0;
-        let is_draining = self.drain.status().drain_phase.is_some();
-        if level == Level::Full && !is_draining {
-            self.has_drained = self.drain.drain(Some(DRAIN_OVER), false).await.is_ok();
-        } else if level == Level::Enough && std::mem::take(&mut self.has_drained) {
-            self.drain.undrain();
-        }
     }
 }

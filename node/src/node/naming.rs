@@ -1,12 +1,12 @@
 //! What the name server knows of the nodes: what they say of themselves, once a second.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use prometheus::Registry;
-use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
@@ -66,13 +66,24 @@ async fn follow(
 ) {
     let mut ticks = tokio::time::interval(LOOK_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut known = Vec::new();
+    let mut known = BTreeMap::<String, Vec<Host>>::new();
     loop {
         ticks.tick().await;
-        let hosts = hosts_of(&section, &cluster_admin.status().await, &known);
-        if hosts != known {
-            known.clone_from(&hosts);
-            roster.send_replace(Arc::new(Roster::new(hosts)));
+        let statuses = cluster_admin.statuses().await;
+        let mut current = BTreeMap::new();
+        for coin in cluster_admin.coins.iter().filter(|coin| coin.is_added()) {
+            let before = known.get(coin.name()).map(Vec::as_slice);
+            let hosts = hosts_of(&section, &statuses[&coin.id], before.unwrap_or_default());
+            current.insert(coin.name().to_owned(), hosts);
+        }
+        if current != known {
+            known.clone_from(&current);
+            let default = current.get(cluster_admin.coins[0].name()).cloned();
+            if current.len() == 1 {
+                current.clear();
+            }
+            let new = Roster::new(default.unwrap_or_default()).with_coins(current);
+            roster.send_replace(Arc::new(new));
         }
     }
 }

@@ -11,20 +11,24 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_payout as payout;
 use raftpool_payout::{LeftOutReason, PayoutQueries};
 
-use super::serving::Slot;
+use super::coin::NodeCoin;
 
 /// What is asked about payouts, once the node pays.
-pub(super) struct NodePayouts(pub(super) Arc<Slot>);
+pub(super) struct NodePayouts(pub(super) Arc<NodeCoin>);
 
 impl NodePayouts {
     fn queries(&self) -> Option<PayoutQueries> {
-        self.0.look(|serving| serving.payouts.queries())
+        self.0.serving.look(|serving| serving.payouts.queries())
     }
 }
 
 impl PayoutInsight for NodePayouts {
     fn nonce(&self) -> Option<NonceInsight> {
-        let facts = self.queries()?.nonce()?;
+        self.nonce_of(self.queries()?.nonce()?.payout_id)
+    }
+
+    fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
+        let facts = self.queries()?.nonce_of(payout_id)?;
         Some(NonceInsight {
             payout_id: facts.payout_id,
             nonce: facts.nonce,

@@ -17,7 +17,7 @@ use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::http::{Authorities, Client};
 use tokio::time::{Instant, sleep};
 
-use super::vitals::Seen;
+use super::coin::NodeCoin;
 use crate::config::PriceSection;
 
 /// Interval between checks of leadership and of the current price.
@@ -64,10 +64,11 @@ impl PriceFeed {
     }
 
     /// Never returns.
-    pub(super) async fn run(mut self, seen: Arc<Seen>) {
+    pub(super) async fn run(mut self, coin: Arc<NodeCoin>) {
+        coin.until_added().await;
         loop {
             let fault = self.step().await;
-            *seen.price_fault.lock() = fault;
+            *coin.price_fault.lock() = fault;
             sleep(TICK).await;
         }
     }

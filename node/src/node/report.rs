@@ -9,14 +9,16 @@ use parking_lot::Mutex;
 use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::dto::word::Words;
 use raftpool_api::panel::PRICE_FAULT;
+use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
 use super::KEY_FAULT;
+use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainMark;
-use super::facts::{alarms_of, daemons_of, status_of, waiting_for};
-use super::serving::{Serving, Slot};
+use super::facts::{alarms_of, status_of};
+use super::serving::Serving;
 use super::timekeeper::ledger_time_ms;
 use super::vitals::Seen;
 use crate::config::PublicSection;
@@ -38,14 +40,17 @@ const DAY_MS: u64 = 86_400_000;
 /// The fault of a node whose certificate for other nodes, or their authority, has expired.
 pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
 
+/// The fault of a node that cannot add a configured coin to the ledger.
+const COIN_FAULT: &str = "coin";
+
 /// Makes the reports.
 pub(super) struct Reporter {
     raft: Arc<RaftNode>,
-    pub(super) serving: Arc<Slot>,
+    coins: NodeCoins,
     drain: DrainMark,
     started: Moment,
     api_address: OnceLock<SocketAddr>,
-    samples: Mutex<VecDeque<Sample>>,
+    samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
     /// Kept up by the lookout.
     pub(super) seen: Arc<Seen>,
     /// Without the endpoints.
@@ -64,13 +69,13 @@ impl Reporter {
     /// Begins to watch what is accepted.
     pub(super) fn start(
         raft: Arc<RaftNode>,
-        serving: Arc<Slot>,
+        coins: NodeCoins,
         drain: DrainMark,
         public: &PublicSection,
     ) -> Arc<Self> {
         let reporter = Arc::new(Self {
             raft,
-            serving,
+            coins,
             drain,
             started: Moment::now(),
             api_address: OnceLock::new(),
@@ -105,39 +110,58 @@ impl Reporter {
     /// What only this process knows, at this moment.
     pub(super) fn report(&self) -> NodeReport {
         let status = self.raft.status();
-        let (shares_thousandths, work) = self.rates();
-        let mut report = NodeReport {
+        let common = NodeReport {
             version: env!("CARGO_PKG_VERSION").into(),
             revision: crate::REVISION.map(Into::into),
             started_at_ms: self.started.ms(),
-            shares_per_second_thousandths: shares_thousandths,
-            work_per_second_hashes: work,
             api_address: self
                 .api_address
                 .get()
                 .map_or_else(String::new, ToString::to_string),
             database_bytes: status.log.database_bytes + status.state.database_bytes,
-            public: Some(self.public_facts()),
             drain_phase: self
                 .drain
                 .get()
                 .map_or_else(String::new, |(phase, _)| phase.word().to_owned()),
             ..NodeReport::default()
         };
-        let served = self.serving.look(|serving| fill(&mut report, serving));
-        let mut vitals = served.unwrap_or_else(|| {
-            report.waiting_reason = waiting_for(&self.raft);
-            Vitals::default()
-        });
-        for fault in self.faults(status) {
+        let faults = self.faults(status);
+        let mut report = self.of_coin(&self.coins[0], common.clone(), &faults);
+        for coin in &self.coins[1..] {
+            let own = self.of_coin(coin, common.clone(), &faults);
+            report.coins.insert(coin.id.number(), own);
+        }
+        report
+    }
+
+    /// Completes the report and the faults of the node as a whole with those of one coin.
+    fn of_coin(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
+        let (shares_thousandths, work) = self.rates(coin);
+        report.shares_per_second_thousandths = shares_thousandths;
+        report.work_per_second_hashes = work;
+        report.public = Some(self.public_facts(coin));
+        report.is_unconfigured = coin.config.is_none();
+        let served = coin.serving.look(|serving| fill(&mut report, serving));
+        let mut vitals = served.unwrap_or_default();
+        if !report.serving && report.waiting_reason.is_empty() {
+            report.waiting_reason = coin.waiting_for(&self.raft);
+        }
+        for fault in faults {
             report.errors.push(fault.detail.clone());
-            vitals.faults.push(fault);
+            vitals.faults.push(fault.clone());
         }
         // Not among the errors, which are shown as reasons why a node does not serve or pay.
-        if let Some(detail) = self.seen.price_fault.lock().as_deref() {
+        if let Some(detail) = coin.price_fault.lock().as_deref() {
             vitals.faults.push(fault(PRICE_FAULT, detail));
         }
-        vitals.gauges = self.seen.gauges.lock().clone();
+        // A coin that fails before it is in the ledger has no status of its own.
+        if coin.id.is_default() {
+            let pending = self.coins.iter().filter(|coin| !coin.is_added());
+            for detail in pending.filter_map(|coin| coin.failure()) {
+                vitals.faults.push(fault(COIN_FAULT, &detail));
+            }
+        }
+        vitals.gauges = coin.gauges.lock().clone();
         report.vitals_json = serde_json::to_string(&vitals).unwrap_or_default();
         report
     }
@@ -185,8 +209,8 @@ impl Reporter {
     }
 
     /// What strangers may know: names, and where miners connect once they can.
-    fn public_facts(&self) -> PublicFacts {
-        let endpoints = self.serving.look(|serving| serving.endpoints.clone());
+    fn public_facts(&self, coin: &NodeCoin) -> PublicFacts {
+        let endpoints = coin.serving.look_mining(|mining| mining.endpoints.clone());
         PublicFacts {
             endpoints: endpoints.unwrap_or_default(),
             ..self.public.clone()
@@ -194,32 +218,32 @@ impl Reporter {
     }
 
     fn sample(&self) {
-        let accepted = self.serving.look(|serving| serving.stratum.accepted());
-        let (shares, work) = accepted.unwrap_or_default();
-        let mut samples = self.samples.lock();
-        samples.push_back(Sample {
-            at: Instant::now(),
-            shares,
-            work,
-        });
-        if samples.len() > SAMPLES {
-            samples.pop_front();
+        for coin in self.coins.iter() {
+            let sample = Sample::of(coin);
+            let mut samples = self.samples.lock();
+            let samples = samples.entry(coin.id).or_default();
+            samples.push_back(sample);
+            if samples.len() > SAMPLES {
+                samples.pop_front();
+            }
         }
     }
 
     /// Accepted shares per second, in thousandths, and work per second, in hashes.
-    fn rates(&self) -> (u64, u64) {
-        let accepted = self.serving.look(|serving| serving.stratum.accepted());
-        let (Some((shares, work)), Some(first)) = (accepted, self.samples.lock().front().copied())
-        else {
-            return (0, 0);
-        };
-        let now = Sample {
-            at: Instant::now(),
-            shares,
-            work,
-        };
-        rates_between(first, now)
+    fn rates(&self, coin: &NodeCoin) -> (u64, u64) {
+        let now = Sample::of(coin);
+        let samples = self.samples.lock();
+        let first = samples.get(&coin.id).and_then(VecDeque::front);
+        first.map_or((0, 0), |first| rates_between(*first, now))
+    }
+}
+
+impl Sample {
+    fn of(coin: &NodeCoin) -> Self {
+        let accepted = coin.serving.look_mining(|mining| mining.stratum.accepted());
+        let (shares, work) = accepted.unwrap_or_default();
+        let at = Instant::now();
+        Self { at, shares, work }
     }
 }
 
@@ -323,30 +347,30 @@ fn fault(kind: &str, detail: &str) -> Fault {
 /// Adds what a node that serves knows, and gives the same for the panel.
 fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let mut faults = Vec::new();
-    report.serving = true;
-    report.connections = serving.stratum.connections() as u64;
-    let daemons = serving.chain.local.health().into_iter();
-    report.daemons = daemons
-        .map(|daemon| DaemonReport {
-            name: daemon.name,
-            healthy: daemon.healthy,
-            height: daemon.height,
-            problem: daemon.problem.unwrap_or_default(),
-        })
-        .collect();
-    let is_daemon_healthy = report.daemons.iter().any(|daemon| daemon.healthy);
-    if !is_daemon_healthy {
+    if let Some(mining) = &serving.mining {
+        let mut conditions = serving.chain.conditions().into_iter();
+        match conditions.find(|condition| !condition.met && !condition.is_hint) {
+            Some(unmet) => report.waiting_reason = unmet.detail,
+            None => report.serving = true,
+        }
+        report.connections = mining.stratum.connections() as u64;
+    }
+    let daemons = serving.chain.daemons();
+    let reports = daemons.iter().map(|daemon| DaemonReport {
+        name: daemon.name.clone(),
+        healthy: daemon.healthy,
+        height: daemon.height,
+        problem: daemon.problem.clone().unwrap_or_default(),
+    });
+    report.daemons = reports.collect();
+    if !daemons.is_empty() && !daemons.iter().any(|daemon| daemon.healthy) {
         let error = "no local daemon is usable; falling back to the daemons of other nodes";
         report.errors.push(error.into());
         faults.push(fault("no_daemon", error));
     }
-    if let Some(template) = serving.chain.templates.borrow().as_ref() {
-        let received = serving
-            .chain
-            .template_at_ms
-            .load(std::sync::atomic::Ordering::Relaxed);
+    if let Some(template) = serving.chain.template() {
         report.template_height = Some(template.height);
-        report.template_received_at_ms = Some(received);
+        report.template_received_at_ms = Some(template.received_at_ms);
     }
     let status = serving.payouts.status();
     report.errors.extend(alarms_of(&status));
@@ -354,7 +378,7 @@ fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
     report.payout_status = status_of(status);
     Vitals {
-        daemons: daemons_of(serving),
+        daemons,
         faults,
         ..Vitals::default()
     }

@@ -1,105 +1,41 @@
-//! What a node does for the pool once it is a member: daemons, miners, payouts.
+//! The running components of one coin: chain access, payout service and mining server.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::Context;
 use parking_lot::Mutex;
-use prometheus::Registry;
-use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
+use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
-use raftpool_raft::RaftNode;
-use raftpool_stratum::{
-    ServerCertificate, StratumConfig, StratumParts, StratumServer, Verification,
-};
+use raftpool_stratum::{ServerCertificate, StratumConfig, StratumServer, Verification};
 
-use super::interference::Interference;
-use super::xelis::{ChainAccess, WalletServer};
-use super::{endpoints, founding, xelis};
-use crate::config::{Config, VerificationMode};
-use crate::system::{SystemClock, now_ms};
+use crate::coins::Chain;
+use crate::config::{CoinConfig, VerificationMode};
 
-/// What the parts are made of.
-pub(super) struct Parts<'a> {
-    pub(super) config: &'a Config,
-    pub(super) raft: Arc<RaftNode>,
-    pub(super) registry: Registry,
-    pub(super) interference: Interference,
+pub(super) struct Serving {
+    pub(super) chain: Arc<dyn Chain>,
+    pub(super) payouts: PayoutService,
+    /// `None` without a usable section for the coin, and until the server has started.
+    pub(super) mining: Option<Mining>,
 }
 
-/// The running parts.
-pub(super) struct Serving {
-    pub(super) chain: ChainAccess,
+pub(super) struct Mining {
     pub(super) stratum: StratumServer,
-    pub(super) payouts: PayoutService,
-    /// This node's wallet, for the other nodes.
-    pub(super) wallet: Option<Arc<WalletServer>>,
     /// Where miners connect, as they are told.
     pub(super) endpoints: Vec<MinerEndpoint>,
 }
 
 impl Serving {
-    /// Starts every part; miners are let in last but for the payouts.
-    pub(super) async fn start(parts: Parts<'_>) -> anyhow::Result<Self> {
-        let Parts {
-            config,
-            raft,
-            registry,
-            interference,
-        } = parts;
-        let clock = Arc::new(SystemClock);
-        let cluster = interference.wrap(raft.clone());
-        let network = config.raw.pool.network;
-        let chain = ChainAccess::start(config, raft.clone()).await?;
-        let wallet = xelis::wallet(config)?;
-        let parts = StratumParts {
-            cluster: cluster.clone(),
-            clock: clock.clone(),
-            daemons: chain.daemons.clone(),
-            templates: chain.templates.clone(),
-            registry: registry.clone(),
-            identity: founding::identity(&*cluster, config, now_ms())?,
-            extra_nonce_key: rand::random(),
-            pool_address: config.pool_address.clone(),
-            network,
-        };
-        let stratum = StratumServer::start(stratum_config(config)?, parts)
-            .await
-            .context("cannot start the mining server")?;
-        let parts = PayoutParts {
-            cluster,
-            clock,
-            daemons: chain.daemons.clone(),
-            wallet: wallet.clone(),
-            peer_wallets: match interference.hides_peer_wallets {
-                true => Arc::new(Vec::new),
-                false => xelis::peer_wallets(raft.clone()),
-            },
-            pool_address: config.pool_address.clone(),
-            network,
-            registry,
-            step_hook: interference.step_hook,
-        };
-        let payouts = PayoutService::start(payout_config(config), parts)
-            .context("cannot start the payout service")?;
-        Ok(Self {
-            chain,
-            endpoints: endpoints::of(config, stratum.local_addresses())?,
-            stratum,
-            payouts,
-            wallet: wallet.map(|wallet| Arc::new(WalletServer::new(wallet, raft, network))),
-        })
-    }
-
-    /// Lets miners go, then stops paying.
+    /// Disconnects the miners, then stops paying.
     pub(super) async fn shutdown(self) {
-        self.stratum.shutdown().await;
+        if let Some(mining) = self.mining {
+            mining.stratum.shutdown().await;
+        }
         self.payouts.shutdown().await;
     }
 }
 
-/// The parts, as soon as there are any. Whoever looks at them does so from memory.
+/// The components, as soon as there are any. Readers hold the lock, so they must not block.
 #[derive(Default)]
 pub(super) struct Slot(Mutex<Option<Serving>>);
 
@@ -108,37 +44,42 @@ impl Slot {
         *self.0.lock() = Some(serving);
     }
 
+    /// Adds the mining server to what [`Slot::put`] has stored.
+    pub(super) fn put_mining(&self, mining: Mining) {
+        if let Some(serving) = self.0.lock().as_mut() {
+            serving.mining = Some(mining);
+        }
+    }
+
     pub(super) fn take(&self) -> Option<Serving> {
         self.0.lock().take()
     }
 
-    /// Looks at the parts; nothing while there are none.
+    /// Reads the components; `None` while there are none.
     pub(super) fn look<T>(&self, look: impl FnOnce(&Serving) -> T) -> Option<T> {
         self.0.lock().as_ref().map(look)
     }
 
-    /// Leads miners that come over HTTP to the miners' side, once it runs.
-    pub(super) fn getwork_router(self: &Arc<Self>) -> axum::Router {
-        let slot = self.clone();
-        raftpool_stratum::getwork_router(move || {
-            slot.look(|serving| serving.stratum.getwork_door())
-        })
+    /// Reads the mining server; `None` while there is none.
+    pub(super) fn look_mining<T>(&self, look: impl FnOnce(&Mining) -> T) -> Option<T> {
+        self.look(|serving| serving.mining.as_ref().map(look))?
     }
 
-    pub(super) fn stratum_addresses(&self) -> Vec<SocketAddr> {
-        self.look(|serving| serving.stratum.local_addresses().to_vec())
-            .unwrap_or_default()
+    pub(super) fn stratum_addresses(&self) -> Option<Vec<SocketAddr>> {
+        self.look_mining(|mining| mining.stratum.local_addresses().to_vec())
     }
 }
 
-fn stratum_config(config: &Config) -> anyhow::Result<StratumConfig> {
-    let section = &config.raw.stratum;
+pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
+    let section = &config.sections.stratum;
     let tls = section.tls.as_ref();
     let certificate = tls.map(|tls| ServerCertificate::open(&tls.certificate, &tls.key));
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     Ok(StratumConfig {
         listeners: section.listeners()?,
-        certificate: certificate.transpose().context("stratum.tls")?,
+        certificate: certificate
+            .transpose()
+            .with_context(|| config.key("stratum.tls"))?,
         starting_difficulty: section.starting_difficulty,
         minimum_difficulty: section.minimum_difficulty,
         maximum_difficulty: section.maximum_difficulty,
@@ -163,18 +104,4 @@ fn stratum_config(config: &Config) -> anyhow::Result<StratumConfig> {
         },
         ..StratumConfig::new(Vec::new())
     })
-}
-
-fn payout_config(config: &Config) -> PayoutConfig {
-    let section = &config.raw.payout;
-    let milliseconds = Duration::from_millis;
-    PayoutConfig {
-        step_interval: milliseconds(section.step_interval_ms),
-        sighting_gap: milliseconds(section.sighting_gap_ms),
-        resend_interval: milliseconds(section.resend_interval_ms),
-        retry_interval: milliseconds(section.retry_interval_ms),
-        orphan_margin_heights: section.orphan_margin_heights,
-        peers_needed: config.raw.daemon.peers_needed(config.raw.pool.network),
-        ..PayoutConfig::default()
-    }
 }

@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
-use raftpool_chain::Daemon;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::RewindTime;
 use raftpool_ledger::command::command::Body;
@@ -16,10 +15,11 @@ use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ClockRequest, NodeRequest, NodeResponse};
 use raftpool_raft::{ChangeError, RaftNode};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::vitals::Seen;
-use crate::clock::{ChainTime, ClockGuard, TOLERANCE_MS, agree, confirmed, majority};
+use crate::clock::{ClockGuard, TOLERANCE_MS, agree, confirmed, majority};
+use crate::coins::ChainClock;
 use crate::system::{guard_clock, now_ms, wall_ms};
 use crate::words::duration;
 
@@ -35,7 +35,7 @@ const ASKING_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct Timekeeper {
     guard: &'static ClockGuard,
     raft: Arc<RaftNode>,
-    daemons: Vec<Arc<dyn Daemon>>,
+    chain: ChainClock,
     seen: Arc<Seen>,
     offset: IntGauge,
 }
@@ -48,7 +48,7 @@ pub(super) fn ledger_time_ms(raft: &RaftNode) -> u64 {
 impl Timekeeper {
     pub(super) fn new(
         raft: Arc<RaftNode>,
-        daemons: Vec<Arc<dyn Daemon>>,
+        chain: ChainClock,
         seen: Arc<Seen>,
         registry: &Registry,
     ) -> prometheus::Result<Self> {
@@ -61,7 +61,7 @@ impl Timekeeper {
         Ok(Self {
             guard: guard_clock(ledger_time_ms(&raft)),
             raft,
-            daemons,
+            chain,
             seen,
             offset,
         })
@@ -97,7 +97,7 @@ impl Timekeeper {
             return;
         }
         let asked_at = Instant::now();
-        let chain = self.time_of_chain().await;
+        let chain = self.chain.time(ASKING_TIMEOUT).await;
         let waited_ms = u64::try_from(asked_at.elapsed().as_millis()).unwrap_or(0);
         let majority_ms = majority_ms.map(|time_ms| time_ms + waited_ms);
         let trusted_ms = now_ms();
@@ -136,24 +136,6 @@ impl Timekeeper {
             &Vec::from_iter(readings.into_iter().flatten()),
             voters.len(),
         )
-    }
-
-    async fn time_of_chain(&self) -> Option<ChainTime> {
-        for daemon in &self.daemons {
-            let asking = async {
-                let info = daemon.info().await.ok()?;
-                let top = daemon.block(info.top_block_hash).await.ok()??;
-                let stable = daemon.ordered_blocks(info.stable_topoheight, info.stable_topoheight);
-                Some(ChainTime {
-                    top_ms: top.timestamp_ms,
-                    stable_ms: stable.await.ok()?.first()?.timestamp_ms,
-                })
-            };
-            if let Ok(Some(time)) = timeout(ASKING_TIMEOUT, asking).await {
-                return Some(time);
-            }
-        }
-        None
     }
 }
 

@@ -18,6 +18,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
 use super::accounts::keys::KeyFit;
+use super::coin::NodeCoins;
 use crate::disk::{Level, Space};
 
 /// Between two looks.
@@ -26,16 +27,12 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// What the newest look has found.
 #[derive(Default)]
 pub(super) struct Seen {
-    pub(super) gauges: Mutex<Gauges>,
     pub(super) fit: watch::Sender<KeyFit>,
     /// With its free bytes.
     pub(super) disk: Mutex<(Level, u64)>,
     /// How far the host's clock is ahead of the trusted time, once that has lasted.
     pub(super) clock_offset_ms: Mutex<Option<i64>>,
-    pub(super) share_interval: Mutex<RecentInterval>,
     pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
-    /// Why the price feed has no current price.
-    pub(super) price_fault: Mutex<Option<String>>,
 }
 
 /// The longest share interval of any node. It is kept for as long as a silence that began under it can last.
@@ -61,7 +58,7 @@ impl RecentInterval {
 pub(super) struct Lookout {
     raft: Arc<RaftNode>,
     keys: Option<Arc<Keyring>>,
-    registry: Registry,
+    coins: NodeCoins,
     mismatch: IntGauge,
     directory: PathBuf,
     free_bytes: IntGauge,
@@ -72,7 +69,8 @@ impl Lookout {
     pub(super) fn new(
         raft: Arc<RaftNode>,
         keys: Option<Arc<Keyring>>,
-        registry: Registry,
+        coins: NodeCoins,
+        registry: &Registry,
         directory: PathBuf,
         seen: Arc<Seen>,
     ) -> prometheus::Result<Self> {
@@ -89,7 +87,7 @@ impl Lookout {
         Ok(Self {
             raft,
             keys,
-            registry,
+            coins,
             mismatch,
             directory,
             free_bytes,
@@ -131,7 +129,31 @@ impl Lookout {
                 );
             }
         }
-        let gauges = Gauges::of(&self.registry);
-        *self.seen.gauges.lock() = gauges;
+        let node = Gauges::of(&self.coins[0].registry);
+        for coin in self.coins.iter() {
+            let gauges = match coin.id.is_default() {
+                true => node.clone(),
+                false => with_node(Gauges::of(&coin.registry), node.clone()),
+            };
+            *coin.gauges.lock() = gauges;
+        }
+    }
+}
+
+/// Completes a coin's gauges with those of the process, leaving out the default coin's.
+fn with_node(mut coin: Gauges, node: Gauges) -> Gauges {
+    let certificates = node.certificates.into_iter();
+    let shared = certificates.filter(|certificate| certificate.purpose != "stratum");
+    coin.certificates.extend(shared);
+    Gauges {
+        backup_at_ms: node.backup_at_ms,
+        backup_copied_at_ms: node.backup_copied_at_ms,
+        backup_failures: node.backup_failures,
+        backup_copy_failures: node.backup_copy_failures,
+        is_api_certificate_faulty: node.is_api_certificate_faulty,
+        stopped_at_ms: node.stopped_at_ms,
+        is_ledger_unreadable: node.is_ledger_unreadable,
+        notice_wait_ms: node.notice_wait_ms,
+        ..coin
     }
 }

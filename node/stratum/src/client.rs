@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectReason, Scheme};
@@ -14,21 +15,22 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
-use crate::context::Context;
+use crate::dialect::json::RequestId;
 use crate::dialect::refusal::Refusal;
-use crate::dialect::stratum::protocol::Id;
 use crate::difficulty::vardiff::Vardiff;
+use crate::login::authorize::Authorizer;
 use crate::login::gatekeeper::Pass;
 use crate::server::dismissal::Dismissal;
-use crate::server::listener::PortOptions;
+use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
-use crate::xelis::Job;
 
 /// The answer to one share.
 #[derive(Debug)]
-pub(crate) struct Answer {
-    pub(crate) id: Id,
-    pub(crate) result: Result<(), Refusal>,
+pub struct Answer {
+    /// The ID that the share was submitted with.
+    pub id: RequestId,
+    /// Whether the share is credited.
+    pub result: Result<(), Refusal>,
 }
 
 /// Who is paid.
@@ -44,7 +46,7 @@ pub(crate) struct Account {
 
 /// Who has come through which door, before it has said a word.
 #[derive(Clone)]
-pub(crate) struct Visitor {
+pub struct Visitor {
     /// The miner's own address, not its proxy's.
     pub(crate) remote: SocketAddr,
     pub(crate) is_encrypted: bool,
@@ -53,14 +55,25 @@ pub(crate) struct Visitor {
     pub(crate) ticket: Arc<Ticket>,
 }
 
+impl Visitor {
+    /// Waits until the server wants the connection closed, and returns the reason as a metric label.
+    pub async fn dismissed(&self) -> &'static str {
+        self.ticket.dismissal.wait().await.reason
+    }
+
+    /// The miner's own address, not its proxy's.
+    pub fn remote(&self) -> SocketAddr {
+        self.remote
+    }
+}
+
 /// One connection.
-pub(crate) struct Client {
+pub struct Client {
     pub(crate) id: u64,
     pub(crate) visitor: Visitor,
     /// What it speaks; set with its account.
     pub(crate) protocol: OnceLock<Protocol>,
     pub(crate) connected_at_ms: u64,
-    pub(crate) extra_nonce: [u8; 32],
     pub(crate) agent: OnceLock<String>,
     pub(crate) account: OnceLock<Account>,
     /// What its account was let in with.
@@ -89,13 +102,53 @@ pub(crate) struct Client {
 }
 
 impl Client {
+    /// The connection's number; see [`Context::unique_number`](crate::Context::unique_number).
+    pub fn id(&self) -> u64 {
+        self.id
+    }
+
+    /// Who has connected.
+    pub fn visitor(&self) -> &Visitor {
+        &self.visitor
+    }
+
+    /// The miner's own address, not its proxy's.
+    pub fn remote(&self) -> SocketAddr {
+        self.visitor.remote
+    }
+
+    /// Whether a [`Grant`](crate::Grant) has taken effect.
+    pub fn is_authorized(&self) -> bool {
+        self.account.get().is_some()
+    }
+
+    /// The name of the miner's software, once it is known.
+    pub fn agent(&self) -> Option<&str> {
+        self.agent.get().map(String::as_str)
+    }
+
+    /// Sets the name of the miner's software, from [`clean_agent`](crate::clean_agent). Only the first
+    /// call counts.
+    pub fn set_agent(&self, agent: String) {
+        let _ = self.agent.set(agent);
+    }
+
+    /// Checks the user name of a share, if it begins with an address. Returns a remark for the miner when
+    /// it names another worker of the same address.
+    ///
+    /// # Errors
+    /// When the connection is authorized for another address.
+    pub fn check_sender(&self, user: &str) -> Result<Option<String>, &'static str> {
+        let check = |present| Authorizer::check_sender(user, present, &self.visitor);
+        self.account.get().map_or(Ok(None), check)
+    }
+
     /// A new connection, and where the answers to its shares come out. The channel has no bound
     /// of its own: it never holds more than the shares in flight, which have one.
     pub(crate) fn new(
         id: u64,
         visitor: Visitor,
         connected_at_ms: u64,
-        extra_nonce: [u8; 32],
     ) -> (Arc<Self>, mpsc::UnboundedReceiver<Answer>) {
         let (answers, receiver) = mpsc::unbounded_channel();
         let client = Self {
@@ -103,7 +156,6 @@ impl Client {
             visitor,
             protocol: OnceLock::new(),
             connected_at_ms,
-            extra_nonce,
             agent: OnceLock::new(),
             account: OnceLock::new(),
             pass: OnceLock::new(),
@@ -125,19 +177,25 @@ impl Client {
     }
 
     /// Hands the answer to the task of the socket. It may be gone; the share's fate is the same.
-    pub(crate) fn answer(&self, id: Id, result: Result<(), Refusal>) {
+    pub(crate) fn answer(&self, id: RequestId, result: Result<(), Refusal>) {
         let _ = self.answers.send(Answer { id, result });
     }
 
-    /// What its shares of this job must meet, and are paid for; `None` until it is authorized. To
-    /// be asked once for each job that is sent.
-    pub(crate) fn difficulty_for(&self, job: &Job, context: &Context) -> Option<u64> {
+    /// The difficulty of a job that is being sent; `None` until the client is authorized.
+    pub(crate) fn next_difficulty(&self, shortest: Duration, maximum: u64) -> Option<u64> {
         let mut vardiff = self.vardiff.lock();
-        let shortest = context.shortest_interval.get();
         let difficulty = vardiff.as_mut()?.next_job(shortest, Instant::now());
-        let difficulty = difficulty.min(job.share_difficulty_max).max(1);
+        let difficulty = difficulty.min(maximum).max(1);
         self.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(difficulty)
+    }
+
+    /// Whether a change of its difficulty waits for the next job.
+    pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
+        let vardiff = self.vardiff.lock();
+        vardiff
+            .as_ref()
+            .is_some_and(|vardiff| vardiff.is_outdated(shortest))
     }
 
     /// There was no room to verify a share.
@@ -186,7 +244,7 @@ impl Client {
             difficulty: self.job_difficulty.load(Ordering::Relaxed),
             remote: self.visitor.remote,
             is_encrypted: self.visitor.is_encrypted,
-            protocol: self.protocol.get().copied().unwrap_or_default(),
+            protocol: self.protocol.get().copied().unwrap_or(Protocol::STRATUM),
             agent: self.agent.get().cloned().unwrap_or_default(),
             connected_at_ms: self.connected_at_ms,
             accepted: self.accepted.load(Ordering::Relaxed),
@@ -194,29 +252,6 @@ impl Client {
             rejects: self.rejects.lock().clone(),
             last_share_at_ms: self.last_share_at_ms.load(Ordering::Relaxed),
         })
-    }
-}
-
-/// The dialects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Protocol {
-    /// Lines of JSON.
-    #[default]
-    Stratum,
-    /// Lines of a word, a tilde and JSON.
-    Xatum,
-    /// The daemon's WebSocket.
-    Getwork,
-}
-
-impl Protocol {
-    /// Its name as the API and the configuration spell it.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Stratum => "stratum",
-            Self::Xatum => "xatum",
-            Self::Getwork => "getwork",
-        }
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::error::StratumError;
 use crate::server::certificate::ServerCertificate;
-use crate::server::listener::{Encryption, Listener, Speaks};
+use crate::server::listener::{Encryption, Listener};
 
 /// Whether shares are hashed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -308,9 +308,9 @@ impl StratumConfig {
     }
 
     /// How long a miner may take to say who it is.
-    pub(crate) fn hello(&self, speaks: Speaks) -> Duration {
+    pub(crate) fn hello(&self, protocol_max: Option<Duration>) -> Duration {
         let hello = Duration::from_millis(self.hello_timeout_ms);
-        speaks.hello_max().map_or(hello, |most| hello.min(most))
+        protocol_max.map_or(hello, |most| hello.min(most))
     }
 
     pub(crate) fn no_quorum_wait(&self) -> Duration {
@@ -323,13 +323,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn xatum_waits_no_longer_for_a_hello_than_it_is_meant_to() {
+    fn a_protocol_can_shorten_the_hello_timeout_but_not_extend_it() {
         let mut config = StratumConfig::new(Vec::new());
-        let seconds = |config: &StratumConfig, speaks| config.hello(speaks).as_secs();
-        assert_eq!(seconds(&config, Speaks::Stratum), 20);
-        assert_eq!(seconds(&config, Speaks::Xatum), 5);
+        let five = Some(Duration::from_secs(5));
+        assert_eq!(config.hello(None).as_secs(), 20);
+        assert_eq!(config.hello(five).as_secs(), 5);
         config.hello_timeout_ms = 3_000;
-        assert_eq!(seconds(&config, Speaks::Xatum), 3);
+        assert_eq!(config.hello(five).as_secs(), 3);
     }
 
     #[test]

@@ -1,76 +1,211 @@
-//! What all connections share, whatever they speak.
+//! The server as a coin's protocols see it. Serving a connection is in `server::serve`, and submitting a
+//! share in `share::submit`.
 
-use std::collections::HashMap;
+use std::any::Any;
+use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
-use parking_lot::Mutex;
-use raftpool_ledger::{Clock, Cluster};
+use raftpool_coin::Job;
+use raftpool_ledger::command::RejectReason;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use crate::abuse::bans::Bans;
-use crate::abuse::connection_limits::ConnectionLimits;
-use crate::abuse::newcomers::Newcomers;
-use crate::client::Client;
-use crate::dialect::refusal::RefusalKind;
-use crate::difficulty::load::ShortestInterval;
-use crate::login::authorize::Authorizer;
-use crate::login::gatekeeper::Gatekeeper;
-use crate::metrics::Metrics;
-use crate::server::connected_workers::ConnectedWorkers;
-use crate::server::connection::Times;
-use crate::server::farewells::Farewells;
-use crate::share::Share;
-use crate::share::answers::Answers;
-use crate::share::reports::Reports;
-use crate::share::verify::{Validator, Verifier};
-use crate::xelis::{ExtraNonces, JobBoard};
+use crate::abuse::connection_limits::Place;
+use crate::client::{Client, Visitor};
+use crate::coin::Coin;
+use crate::dialect::refusal::{Refusal, RefusalKind};
+use crate::login::authorize::Grant;
+use crate::share::answers::low_difficulty;
+use crate::share::verify::{Task, Validator, Verifier};
+use crate::shared::Shared;
 
-/// The pool as a connection sees it. Each part is here once; the parts know each other only where
-/// they need to.
-pub(crate) struct Context {
-    pub(crate) cluster: Arc<dyn Cluster>,
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) metrics: Metrics,
-
-    pub(crate) jobs: Arc<JobBoard>,
-    pub(crate) extra_nonces: ExtraNonces,
-
-    /// Every open connection by its number.
-    pub(crate) clients: Mutex<HashMap<u64, Arc<Client>>>,
-    pub(crate) connected_workers: Arc<ConnectedWorkers>,
-    pub(crate) limits: Arc<ConnectionLimits>,
-    pub(crate) farewells: Farewells,
-
-    pub(crate) authorizer: Authorizer,
-    pub(crate) gatekeeper: Arc<Gatekeeper>,
-    pub(crate) bans: Arc<Bans>,
-    pub(crate) newcomers: Arc<Newcomers>,
-
+/// A running server of the coin `C`.
+pub struct Context<C: Coin> {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) coin: Arc<C>,
     /// `None`: shares are not hashed.
-    pub(crate) verifier: Option<Verifier<Share>>,
-    pub(crate) shortest_interval: ShortestInterval,
-    pub(crate) validator: Arc<Validator>,
-    pub(crate) answers: Arc<Answers>,
-    pub(crate) reports: Arc<Reports>,
-
-    pub(crate) times: Times,
-    pub(crate) line_bytes_max: usize,
-    pub(crate) malformed_lines_max: u32,
-    pub(crate) requests_before_authorization_max: u32,
-    /// Of one connection.
-    pub(crate) shares_in_flight_max: usize,
+    pub(crate) verifier: Option<Verifier<Task<C>>>,
+    pub(crate) validator: Arc<Validator<C>>,
 }
 
-impl Context {
-    /// Every open connection, in order of connecting.
-    pub(crate) fn clients_in_order(&self) -> Vec<Arc<Client>> {
-        let mut clients: Vec<_> = self.clients.lock().values().cloned().collect();
-        clients.sort_unstable_by_key(|client| client.id);
-        clients
+/// A [`Context`] of any coin, so that the server's own type does not depend on the coin.
+pub(crate) trait AnyContext: Any + Send + Sync {
+    /// Verifies the queued shares and waits for the threads to end. Blocks.
+    fn stop_verifier(&self);
+}
+
+impl<C: Coin> AnyContext for Context<C> {
+    fn stop_verifier(&self) {
+        if let Some(verifier) = &self.verifier {
+            verifier.stop();
+            verifier.join();
+        }
+    }
+}
+
+/// Jobs.
+impl<C: Coin> Context<C> {
+    /// The coin.
+    pub fn coin(&self) -> &C {
+        &self.coin
     }
 
-    /// Notes that a miner was refused something else than authorizing or a share.
-    pub(crate) fn note_refused(&self, client: &Client, kind: RefusalKind, detail: &str) {
-        let remote = client.visitor.remote;
-        self.gatekeeper.note_refused_request(remote, kind, detail);
+    /// A rising number for an extra nonce. It differs from all earlier ones of this server, and from every
+    /// [`Client::id`].
+    pub fn unique_number(&self) -> u64 {
+        self.shared.next_number.fetch_add(1, Ordering::Relaxed)
+    }
+
+    /// The difficulty that a client's shares of this job must meet and are paid for; `None` until it is
+    /// authorized. Call it exactly once for each job that is sent.
+    pub fn difficulty_for(&self, client: &Client, job: &C::Job) -> Option<u64> {
+        let shortest = self.shared.shortest_interval.get();
+        client.next_difficulty(shortest, job.share_difficulty_max())
+    }
+}
+
+/// Logins, and other requests than shares.
+impl<C: Coin> Context<C> {
+    /// Checks a login; see [`crate::login`] for its syntax. A worker in the user name takes precedence
+    /// over `worker`.
+    ///
+    /// # Errors
+    /// The response for the miner. Pass it to [`Self::note_rejected_login`] as well.
+    pub fn authorize(
+        &self,
+        user: &str,
+        worker: Option<&str>,
+        password: Option<&str>,
+        visitor: &Visitor,
+    ) -> Result<Grant, Refusal> {
+        let authorizer = &self.shared.authorizer;
+        authorizer.authorize(user, worker, password, visitor)
+    }
+
+    /// Checks a further login of an authorized client, as proxies send for each of their workers. Returns
+    /// remarks for the miner, or `None` if the client is not authorized yet.
+    pub fn authorize_again(
+        &self,
+        user: &str,
+        worker: Option<&str>,
+        password: Option<&str>,
+        client: &Client,
+    ) -> Option<Result<Vec<String>, Refusal>> {
+        let (authorizer, present) = (&self.shared.authorizer, client.account.get()?);
+        Some(authorizer.authorize_again(user, worker, password, client, present))
+    }
+
+    /// Counts a request of a miner that is not authorized; false if its IP address has sent too many.
+    pub fn allows_request(&self, remote: SocketAddr) -> bool {
+        self.shared.limits.may_ask(remote.ip())
+    }
+
+    /// The most requests that one connection may send before it is authorized.
+    pub fn requests_before_authorization_max(&self) -> u32 {
+        self.shared.requests_before_authorization_max
+    }
+
+    /// The limit for [`MalformedLines::note`](crate::MalformedLines::note).
+    pub fn malformed_lines_max(&self) -> u32 {
+        self.shared.malformed_lines_max
+    }
+
+    /// Counts and logs a rejected login; true if its IP address has had too many.
+    pub fn note_rejected_login(&self, remote: SocketAddr, refusal: &Refusal) -> bool {
+        self.shared.gatekeeper.note_refusal(remote, refusal)
+    }
+
+    /// Counts and logs a rejected request that is neither a login nor a share.
+    pub fn note_rejected_request(&self, remote: SocketAddr, kind: RefusalKind, detail: &str) {
+        let gatekeeper = &self.shared.gatekeeper;
+        gatekeeper.note_refused_request(remote, kind, detail);
+    }
+
+    /// Logs a remark about a login, for a protocol that cannot show it to the miner.
+    pub fn note_remark(&self, remote: SocketAddr, remark: &str) {
+        self.shared.gatekeeper.note_remark(remote, remark);
+    }
+}
+
+/// Shares that a protocol rejects instead of submitting them. Each method counts and logs the share, and
+/// returns the response for the protocol to write.
+impl<C: Coin> Context<C> {
+    /// Rejects a share. A malformed, duplicate or low-difficulty one counts toward a ban.
+    pub fn reject(&self, client: &Client, reason: RejectReason, message: &str) -> Refusal {
+        self.shared.answers.refusal(client, reason, message)
+    }
+
+    /// Rejects a share without counting it toward a ban, whatever the reason.
+    pub fn reject_without_fault(
+        &self,
+        client: &Client,
+        reason: RejectReason,
+        message: &str,
+    ) -> Refusal {
+        let answers = &self.shared.answers;
+        answers.refusal_without_fault(client, reason, message)
+    }
+
+    /// Rejects a share whose claimed hash does not meet `difficulty`.
+    pub fn reject_low_difficulty(&self, client: &Client, difficulty: u64) -> Refusal {
+        let message = low_difficulty(difficulty);
+        self.reject(client, RejectReason::LowDifficulty, &message)
+    }
+
+    /// Rejects a share for a job that was not sent over this connection.
+    pub fn reject_unknown_job(&self, client: &Client) -> Refusal {
+        self.shared.answers.unknown_job(client)
+    }
+
+    /// Rejects a share for a job that was sent, but is no longer known.
+    pub fn reject_expired_job(&self, client: &Client, heights_late_min: u64) -> Refusal {
+        self.shared.answers.too_old(client, heights_late_min)
+    }
+}
+
+/// Connections of protocols that begin with an exchange of their own, such as an HTTP upgrade.
+impl<C: Coin> Context<C> {
+    /// Applies the connection limits to a miner that came through another server's listener.
+    ///
+    /// # Errors
+    /// The message for the miner.
+    pub fn admit(
+        &self,
+        remote: SocketAddr,
+        is_encrypted: bool,
+    ) -> Result<(Visitor, Place), String> {
+        let admitted = self.shared.limits.admit_from(remote.ip());
+        let place = admitted.map_err(|refused| {
+            self.shared.count_refused(remote, refused);
+            refused.message()
+        })?;
+        let visitor = Visitor {
+            remote,
+            is_encrypted,
+            port_options: Arc::default(),
+            ticket: place.ticket().clone(),
+        };
+        Ok((visitor, place))
+    }
+
+    /// Counts a connection that ended before it reached [`Self::serve`]; `reason` is a metric label.
+    pub fn note_closed(&self, remote: SocketAddr, reason: &'static str) {
+        self.shared.count_disconnect(remote, reason);
+    }
+
+    /// A token that is cancelled when the server begins to shut down.
+    pub fn shutdown_signal(&self) -> CancellationToken {
+        self.shared.drain.child_token()
+    }
+
+    /// Whether the server has begun to shut down.
+    pub fn is_shutting_down(&self) -> bool {
+        self.shared.drain.is_cancelled()
+    }
+
+    /// Makes a shutdown wait until the token is dropped.
+    pub fn delay_shutdown(&self) -> TaskTrackerToken {
+        self.shared.connections.token()
     }
 }

@@ -1,13 +1,10 @@
 //! What one dialect of miners has to say for itself, so that everything else about a connection
 //! (timers, difficulty, draining, counting) is done once for all of them.
 
-pub(crate) mod getwork;
+pub(crate) mod json;
 pub(crate) mod lines;
 pub(crate) mod paced_lines;
 pub(crate) mod refusal;
-pub(crate) mod stratum;
-pub(crate) mod works;
-pub(crate) mod xatum;
 
 use std::future::Future;
 use std::io;
@@ -16,20 +13,21 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 use crate::client::Answer;
+use crate::coin::Coin;
 use crate::context::Context;
-use crate::xelis::Job;
 
 /// Whether the connection goes on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Next {
+pub enum Next {
+    /// It stays open.
     Continue,
-    /// What was written is the last word.
+    /// It is closed after what was written; the reason is a metric label.
     Close(&'static str),
 }
 
 /// A miner's socket and the language spoken over it. Writing collects; only `flush` and `close`
 /// wait for the miner.
-pub(crate) trait Dialect: Send {
+pub trait Dialect<C: Coin>: Send {
     /// What one read brings, the end of the connection included.
     type Input: Send;
 
@@ -41,17 +39,31 @@ pub(crate) trait Dialect: Send {
         false
     }
 
+    /// Whether a change of difficulty sends the newest job again, instead of waiting for the next one.
+    fn sends_job_on_retarget(&self) -> bool {
+        false
+    }
+
     /// Waits for the next input. Nothing is lost when it is not waited for to the end.
     fn read(&mut self) -> impl Future<Output = Self::Input> + Send;
 
     /// Does what the input asks for.
-    fn take(&mut self, input: Self::Input, context: &Context) -> Next;
+    fn take(&mut self, input: Self::Input, context: &Context<C>) -> Next;
 
     /// Writes the answer to a share.
     fn answer(&mut self, answer: Answer);
 
     /// Writes a job.
-    fn job(&mut self, job: &Arc<Job>, context: &Context);
+    fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>);
+
+    /// Called when the coin withdraws its jobs.
+    fn jobs_withdrawn(&mut self, _context: &Context<C>) -> Next {
+        Next::Continue
+    }
+
+    /// Writes a request to connect elsewhere. Called before the last word when the node is drained or shut
+    /// down, after the responses to pending shares.
+    fn redirect(&mut self, _context: &Context<C>) {}
 
     /// Writes something the miner's software reacts to, or at least takes as a sign of life.
     fn ping(&mut self);

@@ -1,10 +1,15 @@
 //! Who a miner is: what it wrote, and whether it is let in.
+//!
+//! The syntax is the same for every coin: `[SCHEME:]ADDRESS[.WORKER][+DIFFICULTY]`, and options in the
+//! password. The functions exported here are for protocols that carry a login in another form.
 
 pub(crate) mod authorize;
 pub(crate) mod difficulty_text;
 pub(crate) mod gatekeeper;
 pub(crate) mod referral;
-#[cfg(test)]
-mod start_page_tests;
 pub(crate) mod username;
 pub(crate) mod worker_name;
+
+pub use difficulty_text::read as read_difficulty;
+pub use username::{DEFAULT_WORKER, Login, is_between_parts, is_difficulty, parse, split_scheme};
+pub use worker_name::worker_name;

@@ -176,7 +176,7 @@ pub(crate) struct AbuseMetrics {
     pub(crate) bans: IntGaugeVec,
     /// By reason: what was lacking, or the rank of the connection that made room.
     pub(crate) shed: ByLabel,
-    /// By the bound that was reached: `connection`, `ip` or `node`.
+    /// By the bound that was reached: `connection`, `ip`, `node`, or `hasher` when that is unavailable.
     pub(crate) verification_refused: ByLabel,
 }
 

@@ -17,14 +17,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use parking_lot::MutexGuard;
+use raftpool_coin::Job;
 use raftpool_ledger::command::{RejectReason, Share as ShareCommand};
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::source_of;
 use crate::client::Client;
+use crate::dialect::json::RequestId;
 use crate::dialect::refusal::Refusal;
-use crate::dialect::stratum::protocol::Id;
-use crate::xelis::{Job, Work};
 use answers::Answers;
 use fair_queue::Lane;
 use submit::{SeenShares, ShareKey};
@@ -39,9 +39,8 @@ pub(crate) struct Share {
     pub(crate) client: Arc<Client>,
     pub(crate) answers: Arc<Answers>,
     /// `None`: it is answered.
-    pub(crate) id: Option<Id>,
-    pub(crate) job: Arc<Job>,
-    pub(crate) work: Work,
+    pub(crate) id: Option<RequestId>,
+    pub(crate) job: Arc<dyn Job>,
     pub(crate) key: ShareKey,
     /// What its job asked for, and what it is paid for.
     pub(crate) difficulty: u64,
@@ -77,7 +76,7 @@ impl Share {
             worker: account.worker.to_string(),
             scheme: account.scheme.into(),
             difficulty: self.difficulty,
-            network_difficulty: self.job.network_difficulty().to_be_bytes_trimmed(),
+            network_difficulty: self.job.network_difficulty(),
             height: self.job.height(),
             received_at_ms: self.received_at_ms,
             expected_reward_atomic: self.job.reward_atomic(),
@@ -117,29 +116,29 @@ mod tests {
     use crate::share::submit::ShareResult;
     use crate::share::verify::{Bounds, Verifier, Verify};
     use crate::testing;
-    use crate::xelis::Hasher;
 
     #[tokio::test]
     async fn a_share_that_made_its_verifier_panic_is_answered_and_gives_its_place_back() {
-        let server = testing::server().await;
-        let context = server.context();
-        let (client, mut answers) = testing::client(context);
-        let verify: Verify<Share> = Arc::new(|_: &mut Hasher, share: Share| {
-            let is_second = share.difficulty == 2;
-            if is_second {
-                assert!(share.seen_shares().credit(share.key));
-            }
-            panic!("made to panic by the test");
+        let (_server, context) = testing::server().await;
+        let (client, mut answers) = testing::client(&context);
+        let verify: Verify<Share> = Arc::new(|| {
+            Box::new(|share: Share| {
+                let is_second = share.difficulty == 2;
+                if is_second {
+                    assert!(share.seen_shares().credit(share.key));
+                }
+                panic!("made to panic by the test");
+            })
         });
         let bounds = Bounds {
             queue_max: 10,
             per_source_max: 10,
         };
-        let metrics = context.metrics.clone();
+        let metrics = context.shared.metrics.clone();
         let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
         // The first may come again; the second was on its way to be credited.
         for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
-            let mut share = testing::share(context, &client, nonce);
+            let mut share = testing::task(&context, &client, nonce).share;
             share.difficulty = 1 + nonce;
             let key = share.key;
             share.seen_shares().begin(key);
@@ -150,6 +149,6 @@ mod tests {
             assert!(!client.seen_shares.lock().is_under_way(key));
             assert_eq!(client.seen_shares.lock().find(key), remembered);
         }
-        assert_eq!(context.metrics.shares.of("overloaded").get(), 2);
+        assert_eq!(context.shared.metrics.shares.of("overloaded").get(), 2);
     }
 }

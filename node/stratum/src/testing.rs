@@ -1,12 +1,15 @@
 //! A server without connections or templates, for tests of what nobody can bring about from
 //! outside.
 
-use std::net::SocketAddr;
+mod coin;
+
+pub(crate) use coin::{NOT_READY, TestCoin, TestJob, WITHDRAWN};
+
 use std::sync::Arc;
 
-use raftpool_ledger::Clock;
 use raftpool_ledger::testing::MemoryCluster;
-use tokio::sync::{mpsc, watch};
+use raftpool_ledger::{Clock, Cluster};
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::BlockedAddresses;
@@ -15,12 +18,12 @@ use crate::abuse::eviction::Ticket;
 use crate::client::{Answer, Client, Visitor};
 use crate::config::StratumConfig;
 use crate::context::Context;
-use crate::dialect::stratum::protocol::Id;
+use crate::dialect::json::RequestId;
 use crate::metrics::Metrics;
 use crate::server::{NodeIdentity, StratumParts, StratumServer};
 use crate::share::Share;
 use crate::share::submit::ShareKey;
-use crate::xelis::{self, Network};
+use crate::share::verify::Task;
 
 /// A clock that does not move.
 pub(crate) struct Still;
@@ -31,32 +34,49 @@ impl Clock for Still {
     }
 }
 
-/// A server over an empty ledger.
-pub(crate) async fn server() -> StratumServer {
-    let parts = StratumParts {
-        cluster: Arc::new(MemoryCluster::new()),
+/// The usual settings on a free port, with difficulties from 1.
+pub(crate) fn config() -> StratumConfig {
+    StratumConfig {
+        starting_difficulty: 1,
+        minimum_difficulty: 1,
+        ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
+    }
+}
+
+/// The parts of a server, with a registry of its own.
+pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
+    StratumParts {
+        cluster,
         clock: Arc::new(Still),
-        daemons: xelis::testing::daemons(),
-        templates: watch::Sender::new(None).subscribe(),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity {
             node_id: 1,
             epoch: 1,
         },
-        extra_nonce_key: [9; 32],
-        pool_address: xelis::testing::pool_address(),
-        network: Network::Devnet,
-    };
-    let listen = SocketAddr::from(([127, 0, 0, 1], 0));
-    let config = StratumConfig::new(vec![listen]);
-    StratumServer::start(config, parts).await.unwrap()
+    }
+}
+
+/// A server of the test coin.
+pub(crate) async fn server_over(
+    cluster: Arc<dyn Cluster>,
+    config: StratumConfig,
+) -> (StratumServer, Arc<Context<TestCoin>>) {
+    let started = StratumServer::start(config, parts(cluster), TestCoin::new());
+    let server = started.await.unwrap();
+    let context = server.context().unwrap();
+    (server, context)
+}
+
+/// A server over an empty ledger.
+pub(crate) async fn server() -> (StratumServer, Arc<Context<TestCoin>>) {
+    server_over(Arc::new(MemoryCluster::new()), config()).await
 }
 
 /// A connection without a socket, and where the answers to its shares come out.
-pub(crate) fn client(context: &Context) -> (Arc<Client>, mpsc::UnboundedReceiver<Answer>) {
-    let number = context.extra_nonces.draw();
-    let extra_nonce = context.extra_nonces.numbered(number);
-    Client::new(number, visitor(), 1, extra_nonce)
+pub(crate) fn client(
+    context: &Context<TestCoin>,
+) -> (Arc<Client>, mpsc::UnboundedReceiver<Answer>) {
+    Client::new(context.unique_number(), visitor(), 1)
 }
 
 /// Metrics in a registry of their own.
@@ -83,19 +103,26 @@ pub(crate) fn visitor() -> Visitor {
 }
 
 /// A share for a job of its own.
-pub(crate) fn share(context: &Context, client: &Arc<Client>, nonce: u64) -> Share {
-    let job = xelis::testing::job(&context.jobs);
-    let work = job.work(nonce, client.extra_nonce);
-    Share {
+pub(crate) fn task(
+    context: &Context<TestCoin>,
+    client: &Arc<Client>,
+    nonce: u64,
+) -> Task<TestCoin> {
+    let job = Arc::new(TestJob);
+    let share = Share {
         client: client.clone(),
-        answers: context.answers.clone(),
-        id: Some(Id::null()),
-        key: ShareKey::of(&job, &work),
-        work,
-        job,
+        answers: context.shared.answers.clone(),
+        id: Some(RequestId::null()),
+        key: ShareKey::new(1, nonce.into()),
+        job: job.clone(),
         difficulty: 1,
         heights_late: 0,
         received_at_ms: 1,
         waiting_since: Instant::now(),
+    };
+    Task {
+        share,
+        job,
+        work: nonce,
     }
 }

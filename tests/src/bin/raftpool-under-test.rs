@@ -1,5 +1,5 @@
 //! `raftpool` as the tests run it: the very same program, with the switches that make it fail, end or
-//! lie on demand.
+//! lie on demand, and with a second simulated coin.
 
 #![forbid(unsafe_code)]
 
@@ -7,5 +7,6 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     raftpool_tests::switches::shift_clock();
+    raftpool_tests::switches::register_simcoin();
     raftpool::command::main(raftpool_tests::switches::read)
 }

@@ -8,13 +8,12 @@ use crate::accounts::{account_name, is_outer};
 use crate::arithmetic::take;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
+use crate::coin::Currency;
 use crate::command::{Account, MoveFunds, Settings};
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
 use crate::stop::Stop;
-use crate::text::xel;
 use crate::version::has_corrections;
 use crate::{Outcome, Rejection, incentives, key};
 
@@ -52,13 +51,15 @@ pub(crate) fn move_funds(
 /// Carries out a move on any route, if the accounts allow it.
 pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(), Stop> {
     let (from, to, amount_atomic) = (command.from(), command.to(), command.amount_atomic);
+    let currency = books.coin.currency;
+    let check = |account, held_atomic| check_amount(account, held_atomic, amount_atomic, currency);
     if is_outer(to) {
-        check_amount(to, books.account(to)?, amount_atomic)?;
+        check(to, books.account(to)?)?;
     }
     match from {
         Account::Mature => {}
-        from if is_outer(from) => check_amount(from, room_atomic(books)?, amount_atomic)?,
-        from => check_amount(from, books.account(from)?, amount_atomic)?,
+        from if is_outer(from) => check(from, room_atomic(books)?)?,
+        from => check(from, books.account(from)?)?,
     }
     if ![from, to].contains(&Account::Mature) {
         if !command.miner.is_empty() {
@@ -80,7 +81,7 @@ pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(),
         return Err(Rejection::UnknownMiner(command.miner.clone()).into());
     };
     if !command.allows_debt {
-        check_amount(from, miner.balance_atomic, amount_atomic)?;
+        check(from, miner.balance_atomic)?;
     }
     let open = books.open_miner(&command.miner)?;
     debit(books, open, to, amount_atomic)
@@ -98,7 +99,7 @@ pub(crate) fn debit(
         let problem = format!(
             "exceeds the total earnings of {} ({})",
             open.address,
-            xel(earned_atomic)
+            books.coin.currency.amount(earned_atomic)
         );
         return Err(invalid("amount_atomic", problem).into());
     }
@@ -158,7 +159,7 @@ fn is_correction_route(from: Account, to: Account) -> bool {
 
 /// What can exist beside what came in already.
 pub(crate) fn room_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
-    let mut room = MAX_SUPPLY_ATOMIC;
+    let mut room = books.coin.supply_max_atomic;
     for outer in [Account::Income, Account::Deposits, Account::Reconciled] {
         room = take(
             room,
@@ -173,6 +174,7 @@ pub(super) fn check_amount(
     account: Account,
     held_atomic: u64,
     amount_atomic: u64,
+    currency: Currency,
 ) -> Result<(), Rejection> {
     if amount_atomic <= held_atomic {
         return Ok(());
@@ -180,5 +182,6 @@ pub(super) fn check_amount(
     Err(Rejection::InsufficientFunds {
         account: account_name(account),
         held_atomic,
+        currency,
     })
 }

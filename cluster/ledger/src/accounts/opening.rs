@@ -12,7 +12,6 @@ use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::command::{Account, ImportBalances, OpeningBalance, Settings};
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
@@ -66,7 +65,7 @@ fn credit(
     if *miner == settings.pool_address {
         return Err(invalid("miner", "must not be the pool's own address").into());
     }
-    if balance.threshold_atomic > MAX_SUPPLY_ATOMIC {
+    if balance.threshold_atomic > ledger.coin.supply_max_atomic {
         return Err(invalid("threshold_atomic", "must not exceed the supply").into());
     }
     let mut record = match ledger.get(&key::opening_balance(miner))? {
@@ -77,7 +76,13 @@ fn credit(
         }
         known => known.unwrap_or_default(),
     };
-    check_amount(Account::Deposits, room_atomic(ledger)?, amount_atomic)?;
+    let currency = ledger.coin.currency;
+    check_amount(
+        Account::Deposits,
+        room_atomic(ledger)?,
+        amount_atomic,
+        currency,
+    )?;
     let mut open = ledger.open_miner(miner)?;
     ledger.transfer_of(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
     // A restored ledger may have lost an import whose balances were paid.
@@ -99,7 +104,13 @@ fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
         return Ok(None);
     };
     let deposits_atomic = ledger.account(Account::Deposits)?;
-    check_amount(Account::Deposits, deposits_atomic, record.amount_atomic)?;
+    let currency = ledger.coin.currency;
+    check_amount(
+        Account::Deposits,
+        deposits_atomic,
+        record.amount_atomic,
+        currency,
+    )?;
     let open = ledger.open_miner(miner)?;
     debit(ledger, open, Account::Deposits, record.amount_atomic)?;
     if record.threshold_atomic > 0 {

@@ -18,14 +18,11 @@ use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::settings::is_fee_borne_by_pool;
 use crate::stop::Stop;
-use crate::text::xel;
 use crate::{Outcome, Rejection, key};
 
 const RECIPIENTS_MAX: usize = 16;
 /// A pool that pays network fees retains the fee budgets of this many recent payouts.
 const RETAINED_PAYOUTS: usize = 24;
-/// The least that such a pool retains: 1 XEL.
-const RETAINED_ATOMIC_MIN: u64 = 100_000_000;
 
 /// How much of the pool's fees can be paid out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -108,7 +105,7 @@ pub(crate) fn withdraw(
         return Err(invalid("number", problem).into());
     }
     if !(1..=fees.available_atomic).contains(&command.amount_atomic) {
-        let available = xel(fees.available_atomic);
+        let available = ledger.coin.currency.amount(fees.available_atomic);
         let problem = format!("must be above 0 and at most the available fees ({available})");
         return Err(invalid("amount_atomic", problem).into());
     }
@@ -185,7 +182,8 @@ impl LedgerView<'_> {
     }
 
     fn network_fee_float_atomic(&self) -> ViewResult<u64> {
-        if !is_fee_borne_by_pool(&self.settings()?.unwrap_or_default()) {
+        let settings = self.settings()?.unwrap_or_default();
+        if !is_fee_borne_by_pool(&settings) {
             return Ok(0);
         }
         let recent = key::payouts_below(None);
@@ -193,6 +191,11 @@ impl LedgerView<'_> {
             Ok(payout.pool_fee_budget_atomic)
         })?;
         let sum_atomic = budgets.into_iter().fold(0, u64::saturating_add);
-        Ok(sum_atomic.max(RETAINED_ATOMIC_MIN))
+        // One whole coin, the default coin's minimum, can be months of fees in a more valuable coin.
+        let least_atomic = match self.coin_id().is_default() {
+            true => self.currency()?.one_atomic(),
+            false => settings.payout_threshold_atomic,
+        };
+        Ok(sum_atomic.max(least_atomic))
     }
 }

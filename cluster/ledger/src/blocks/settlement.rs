@@ -23,7 +23,6 @@ use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::record::{damaged, wide, wide_bytes};
 use crate::stop::Stop;
-use crate::text::xel;
 use crate::{Outcome, Rejection, key, reserve};
 
 /// Records of weights that one command hands out to.
@@ -247,7 +246,7 @@ fn check_amount(books: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     if amount_atomic > room {
         let problem = format!(
             "must be at most {}, or total block rewards would exceed the maximum supply",
-            xel(room)
+            books.coin.currency.amount(room)
         );
         return Err(invalid("amount_atomic", problem).into());
     }

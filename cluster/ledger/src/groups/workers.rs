@@ -9,7 +9,7 @@ use crate::command::{ChangeWorkers, ClearWorkers, WorkerId};
 use crate::draft::Draft;
 use crate::key::{self, Key};
 use crate::stop::Stop;
-use crate::users::addresses::check_followed;
+use crate::users::addresses::{check_followed, coin_of};
 use crate::users::check::{check_count, check_label, check_total, require};
 use crate::users::followed;
 use crate::users::store::recounted;
@@ -85,7 +85,8 @@ pub(crate) fn clear(
     let before_ms = command.silent_since_ms.min(books.time_ms);
     for place in 0..user.addresses.len() {
         let address = &mut user.addresses[place];
-        if command.miner.is_empty() || command.miner == address.miner {
+        let is_of_coin = address.coin == books.coin.id.field();
+        if (command.miner.is_empty() && is_of_coin) || command.miner == address.miner {
             address.cleared_before_ms = before_ms;
             let miner = address.miner.clone();
             change_all(books, user, &miner, |choice| {
@@ -106,7 +107,9 @@ pub(crate) fn find(
     worker: &str,
 ) -> Result<row::Worker, Stop> {
     check_followed(user, miner)?;
-    books.get(&key::worker(miner, worker))?.ok_or_else(|| {
+    let (coin, key) = (coin_of(books, user, miner), key::worker(miner, worker));
+    let found = books.view().in_coin(coin, |view| view.load(key))?;
+    found.ok_or_else(|| {
         let (miner, worker) = (miner.to_owned(), worker.to_owned());
         Rejection::UnknownWorker { miner, worker }.into()
     })

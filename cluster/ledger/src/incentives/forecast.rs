@@ -207,6 +207,8 @@ impl Forecast {
         let (mut cost, mut referred_atomic) = (self.cost, 0);
         for (scheme, fee_atomic) in fees {
             let work = work_of(scheme);
+            // Extrapolated fees are not bounded by the supply.
+            let fee_atomic = fee_atomic.min(u64::MAX - cost.fees_atomic);
             cost.fees_atomic += fee_atomic;
             cost.rebates_atomic += share_of(fee_atomic, work.rebated, work.all);
             referred_atomic += share_of(fee_atomic, work.referred, work.all);

@@ -6,27 +6,34 @@ use super::referrals::check_offered;
 use crate::command::{SecurityEvent, SetReferrer};
 use crate::draft::Draft;
 use crate::stop::Stop;
-use crate::users::addresses::owns;
+use crate::users::addresses::{follows_in, owns};
 use crate::users::check::require;
 use crate::users::check_wallet;
 use crate::users::policy::{self, Subject};
 use crate::version::has_security;
 use crate::{UserRejection, key};
 
-/// Gives a user a code unless it has one, and sets where its commissions go.
+/// Gives a user a code unless it has one, and sets where its commissions in the draft's coin go.
 pub(crate) fn set(
     books: &mut Draft<'_>,
     user: &User,
     SetReferrer { code, payee }: &SetReferrer,
     session_id: u64,
 ) -> Result<(), Stop> {
+    if !follows_in(user, books.coin.id, payee) {
+        return Err(UserRejection::NotFollowed(payee.clone()).into());
+    }
     let settings = books.get_or_default(&key::settings())?;
     check_offered(&settings)?;
     let problem = "must not be the pool's own address, which cannot be paid";
     require(*payee != settings.pool_address, "payee", problem)?;
-    let mut referrer = load(books, user.id)?.unwrap_or_default();
-    let is_first = referrer.code.is_empty();
-    if is_first {
+    let stored = load(books, user.id)?;
+    let is_first = stored.is_none();
+    let mut referrer = match stored {
+        Some(stored) => stored,
+        None => books.view().referrer(user.id)?.unwrap_or_default(),
+    };
+    if referrer.code.is_empty() {
         let is_letter = |each: u8| each.is_ascii_lowercase() || each.is_ascii_digit();
         let is_good = (8..=16).contains(&code.len()) && code.bytes().all(is_letter);
         require(
@@ -46,7 +53,7 @@ pub(crate) fn set(
         let has_waited = owns(user, payee) && check_wallet(user, payee, books.time_ms).is_ok();
         let until_ms = Subject::Payee.effective_at_ms(books, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
-        // A code that did not exist has no commissions to divert.
+        // A code that was never used in this coin has no commissions to divert.
         let from_ms = until_ms.filter(|_| !is_first);
         if let Some(from_ms) = from_ms {
             referrer.next_payee.clone_from(payee);
@@ -56,7 +63,7 @@ pub(crate) fn set(
             referrer.payee.clone_from(payee);
             referrer.provisional_until_ms = until_ms.unwrap_or(0);
         }
-        let fact = policy::fact_of(SecurityEvent::PayeeChanged, payee, from_ms);
+        let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, payee, from_ms);
         policy::report(books, user, fact)?;
     }
     books.put(key::referrer(user.id), &referrer);
@@ -96,7 +103,8 @@ pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) ->
     }
     if referrer.payee == miner {
         referrer.payee.clear();
-        policy::report(books, user, policy::fact(SecurityEvent::PayeeChanged))?;
+        let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, "", None);
+        policy::report(books, user, fact)?;
     }
     books.put(key::referrer(user.id), &referrer);
     Ok(())

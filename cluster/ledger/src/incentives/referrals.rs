@@ -2,6 +2,8 @@
 //!
 //! A day's commissions are gathered and paid as one sum in an entry of their own, because the journal
 //! is public: beside the rebate of the miner they came from, they would name it.
+//!
+//! A user has one code for all coins. Payee, referred addresses and commissions are per coin.
 
 use raftpool_proto::ledger::{Referral, Referrer, User};
 
@@ -159,7 +161,7 @@ pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop
     Ok(dues.len() < limit)
 }
 
-/// Deletes the code and the history of a user. What is due to it already is still paid.
+/// Deletes the code of a user, and its history in the draft's coin. What is due to it already is still paid.
 pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
     if let Some(referrer) = books.get(&key::referrer(user_id))? {
         books.delete(key::referral_code(&referrer.code));

@@ -14,6 +14,7 @@ use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result};
 use crate::series::step::{Owner, Step};
 use crate::series::view::SeriesQuery;
+use crate::users::addresses::{addresses_in, follows_in};
 
 /// Days over which the hashrate of a tier is averaged.
 pub const HASHRATE_DAYS: u64 = 30;
@@ -123,13 +124,14 @@ impl Member {
 }
 
 impl LedgerView<'_> {
-    /// An address and the others that its account owns.
+    /// An address and the others of its coin that its account owns.
     pub(super) fn party_addresses(&self, address: &str) -> Result<Vec<String>> {
-        let Some(user) = self.owning_user(address)? else {
+        let (coin, owner) = (self.coin_id(), self.owning_user(address)?);
+        let Some(user) = owner.filter(|user| follows_in(user, coin, address)) else {
             return Ok(vec![address.to_owned()]);
         };
-        let owned = user.addresses.into_iter().filter(|each| each.is_owned);
-        Ok(owned.map(|each| each.miner).collect())
+        let owned = addresses_in(&user, coin).filter(|each| each.is_owned);
+        Ok(owned.map(|each| each.miner.clone()).collect())
     }
 
     /// The same with their work in a period.

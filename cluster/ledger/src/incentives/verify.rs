@@ -1,6 +1,6 @@
 //! What is set aside against its account, and credits and bonuses against their rules and the journal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raftpool_proto::ledger::block::End;
 use raftpool_proto::ledger::{self as row, EntryKind};
@@ -9,6 +9,7 @@ use super::fees::open_fees;
 use crate::arithmetic::{basis_points, share_of};
 use crate::command::Account;
 use crate::invariant::amount;
+use crate::reader::LedgerView;
 use crate::record::{count, wide};
 use crate::scan::Scan;
 use crate::{StateError, key};
@@ -119,10 +120,9 @@ fn check_bonuses(scan: &mut Scan<'_>, paid: &mut Paid) -> Result<(), StateError>
 }
 
 fn check_referrers(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let (mut codes, mut wrong) = (Vec::new(), Vec::new());
+    let mut wrong = Vec::new();
     scan.each(key::referrers(), |key, referrer| {
         let user_id = key::number_after_kind(key).unwrap_or_default();
-        codes.push((key::referral_code(&referrer.code), user_id));
         let mut earned = 0;
         scan.each(key::commissions_below(user_id, None), |_, commission| {
             earned += u128::from(commission.amount_atomic);
@@ -133,5 +133,21 @@ fn check_referrers(scan: &mut Scan<'_>) -> Result<(), StateError> {
     })?;
     let what = || "users with inconsistent commission totals".into();
     scan.check_equal("L10", what, Vec::new(), wrong);
-    scan.check_indexes([key::referral_codes()], codes)
+    Ok(())
+}
+
+/// The global index of referral codes against the referrers of all coins.
+pub(crate) fn check_codes(scan: &mut Scan<'_>) -> Result<(), StateError> {
+    let (view, mut codes) = (LedgerView::new(scan.state), BTreeSet::new());
+    for coin in view.coins()? {
+        codes.extend(view.in_coin(coin.params.id, |view| {
+            view.page(key::referrers(), usize::MAX, |key, referrer| {
+                let user_id = key::number_after_kind(key).unwrap_or_default();
+                Ok((referrer.code, user_id))
+            })
+        })?);
+    }
+    let indexed = |(code, user_id): (String, u64)| (key::referral_code(&code), user_id);
+    let wanted = codes.into_iter().map(indexed).collect();
+    scan.check_indexes([key::referral_codes()], wanted)
 }

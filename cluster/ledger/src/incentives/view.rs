@@ -116,10 +116,21 @@ impl LedgerView<'_> {
         self.load(key::credit(miner_number, day))
     }
 
-    /// The code of a user, and what came of it.
+    /// The code of a user, and what came of it in this view's coin.
     pub fn referrer(&self, user_id: u64) -> Result<Option<Referrer>> {
-        let (stored, now_ms) = (self.load(key::referrer(user_id))?, self.time_ms()?);
-        Ok(stored.map(|referrer| super::payees::as_of(referrer, now_ms)))
+        if let Some(stored) = self.load(key::referrer(user_id))? {
+            return Ok(Some(super::payees::as_of(stored, self.time_ms()?)));
+        }
+        for coin in self.coins()? {
+            let stored = self.in_coin(coin.params.id, |view| view.load(key::referrer(user_id)))?;
+            if let Some(Referrer { code, .. }) = stored {
+                return Ok(Some(Referrer {
+                    code,
+                    ..Referrer::default()
+                }));
+            }
+        }
+        Ok(None)
     }
 
     /// A user's commissions, newest first, before the day `before`.

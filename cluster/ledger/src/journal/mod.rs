@@ -309,7 +309,7 @@ fn merge(into: &mut BTreeMap<i32, i64>, from: &BTreeMap<i32, i64>) -> Result<(),
     Ok(())
 }
 
-/// No amount is above the supply, which is far below the bound.
+/// No amount is above the supply, which is below 2^63.
 fn signed(amount_atomic: u64) -> Result<i64, ApplyError> {
     i64::try_from(amount_atomic).map_err(|_| ApplyError::Overflow { what: "amount" })
 }

@@ -15,6 +15,6 @@ pub(crate) use incentives::*;
 pub(crate) use parts::*;
 pub(crate) use ranges::*;
 pub use table::*;
-pub use typed::{COIN_XELIS, Key, Mark};
-pub(crate) use typed::{Range, set_coin};
+pub use typed::{Key, Mark};
+pub(crate) use typed::{Range, coin_of, is_per_coin, set_coin};
 pub(crate) use users::*;

@@ -1,9 +1,9 @@
-//! The one table of records: the number each kind has in its keys, what follows it there, and what
-//! lies under them.
+//! The one table of records: the number each kind has in its keys, its scope, what follows the number,
+//! and the type of the record.
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
-use super::typed::{Key, Kind, Mark, Part};
+use super::typed::{Key, Kind, Mark, Part, Scope};
 use crate::command::{Fact, Settings};
 use crate::series::step::{Owner, Step};
 
@@ -18,7 +18,7 @@ macro_rules! records {
         $part.push(&mut $key.bytes);
         records!(@push $key $($more)+);
     };
-    ($($(#[$doc:meta])* $kind:ident $tag:tt $name:ident($($part:ident: $type:ty),*)
+    ($($(#[$doc:meta])* $kind:ident $tag:tt $scope:ident $name:ident($($part:ident: $type:ty),*)
         -> $record:ty $(, $given:ident)?;)*) => {$(
         pub(super) const $kind: Kind<$record> = Kind::new(&$tag);
 
@@ -33,132 +33,143 @@ macro_rules! records {
         /// The number of each kind of record, and whether such a record is given: no other says what is
         /// in it, so that no scan finds out that it is missing.
         pub const RECORD_KINDS: &[(u8, bool)] = &[$(($tag[0], records!(@given $($given)?)),)*];
+
+        /// The scope of each kind of record, by its number. Kinds that share a number share their scope.
+        pub(super) const SCOPES: [Option<Scope>; 256] = {
+            let mut scopes = [None; 256];
+            $(
+                assert!(matches!(scopes[$tag[0]], None | Some(Scope::$scope)), "conflicting scopes");
+                scopes[$tag[0]] = Some(Scope::$scope);
+            )*
+            scopes
+        };
     };
 }
 
 // A number is given once and for ever; 0x11 and 0x33 are not to be used again.
 records! {
-    HEAD [0x01] head() -> row::Head, given;
-    SETTINGS [0x02] settings() -> Settings, given;
-    PAUSE [0x03] pause() -> row::Pause, given;
-    ACCOUNTS [0x04] accounts() -> row::Accounts;
-    TOTALS [0x05] totals() -> row::Totals;
-    WINDOW [0x06] window() -> row::Window;
-    PAYOUT_HEAD [0x07] payout_head() -> row::PayoutHead;
-    AUDIT [0x08] audit(index: u64) -> row::Audit, given;
-    NODE [0x09] node(node_id: u64) -> row::Node, given;
-    PRICES [0x0c] prices() -> row::Prices, given;
-    BRANDING [0x0a] branding() -> row::Branding, given;
-    BRANDING_LOGO [0x0b, 0] branding_logo() -> row::BrandingContent, given;
-    BRANDING_TERMS [0x0b, 1] branding_terms() -> row::BrandingContent, given;
+    HEAD [0x01] Global head() -> row::Head, given;
+    SETTINGS [0x02] PerCoin settings() -> Settings, given;
+    PAUSE [0x03] PerCoin pause() -> row::Pause, given;
+    ACCOUNTS [0x04] PerCoin accounts() -> row::Accounts;
+    TOTALS [0x05] PerCoin totals() -> row::Totals;
+    WINDOW [0x06] PerCoin window() -> row::Window;
+    PAYOUT_HEAD [0x07] PerCoin payout_head() -> row::PayoutHead;
+    AUDIT [0x08] PerCoin audit(index: u64) -> row::Audit, given;
+    NODE [0x09] PerCoin node(node_id: u64) -> row::Node, given;
+    COINS [0x0d] Global coins() -> row::Coins, given;
+    PRICES [0x0c] PerCoin prices() -> row::Prices, given;
+    BRANDING [0x0a] Global branding() -> row::Branding, given;
+    BRANDING_LOGO [0x0b, 0] Global branding_logo() -> row::BrandingContent, given;
+    BRANDING_TERMS [0x0b, 1] Global branding_terms() -> row::BrandingContent, given;
     /// The command version with which the pool was created, if that was 6 or later.
-    CREATED_WITH [0x0e] created_with() -> row::Reference, given;
-    FINALIZED_VERSION [0x0f] finalized_version() -> row::FinalizedVersion, given;
-    WINDOW_ENTRY [0x10] window_entry(number: u64) -> row::WindowEntry;
+    CREATED_WITH [0x0e] Global created_with() -> row::Reference, given;
+    FINALIZED_VERSION [0x0f] Global finalized_version() -> row::FinalizedVersion, given;
+    WINDOW_ENTRY [0x10] PerCoin window_entry(number: u64) -> row::WindowEntry;
 
-    MINER [0x20] miner(address: &str) -> row::Miner;
-    WORKER [0x21] worker(address: &str, name: &str) -> row::Worker;
+    MINER [0x20] PerCoin miner(address: &str) -> row::Miner;
+    WORKER [0x21] PerCoin worker(address: &str, name: &str) -> row::Worker;
     /// Index of positive balances, to find the largest ones first.
-    BALANCE [0x22] balance(balance_atomic: u64, address: &str) -> Mark;
-    MINER_NUMBER [0x23] miner_number(number: u64) -> row::MinerNumber;
-    SPAN [0x24] span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
-    OPENING_BALANCE [0x25] opening_balance(address: &str) -> row::Imported, given;
+    BALANCE [0x22] PerCoin balance(balance_atomic: u64, address: &str) -> Mark;
+    MINER_NUMBER [0x23] PerCoin miner_number(number: u64) -> row::MinerNumber;
+    SPAN [0x24] PerCoin span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
+    OPENING_BALANCE [0x25] PerCoin opening_balance(address: &str) -> row::Imported, given;
 
-    BLOCK [0x30] block(number: u64) -> row::Block;
-    BLOCK_NUMBER [0x31] block_number(hash: &[u8]) -> row::Reference;
-    BLOCK_MATURING [0x32] block_maturing(number: u64) -> row::Reference;
-    NETWORK_FEES [0x34] network_fees() -> row::NetworkFees;
-    NETWORK_SAMPLE [0x35] network_sample(first_topoheight: u64) -> row::NetworkSample;
-    STRAY_BLOCKS [0x36] stray_blocks_head() -> row::StrayBlocks;
-    STRAY_BLOCK [0x37] stray_block(hash: &[u8]) -> row::StrayBlock;
+    BLOCK [0x30] PerCoin block(number: u64) -> row::Block;
+    BLOCK_NUMBER [0x31] PerCoin block_number(hash: &[u8]) -> row::Reference;
+    BLOCK_MATURING [0x32] PerCoin block_maturing(number: u64) -> row::Reference;
+    NETWORK_FEES [0x34] PerCoin network_fees() -> row::NetworkFees;
+    NETWORK_SAMPLE [0x35] PerCoin network_sample(first_topoheight: u64) -> row::NetworkSample;
+    STRAY_BLOCKS [0x36] PerCoin stray_blocks_head() -> row::StrayBlocks;
+    STRAY_BLOCK [0x37] PerCoin stray_block(hash: &[u8]) -> row::StrayBlock;
 
-    PAYOUT [0x40] payout(id: u64) -> row::Payout;
-    VARIANT [0x41] variant(id: u64, number: u64) -> row::Variant;
-    VARIANT_OWNER [0x42] variant_owner(tx_hash: &[u8]) -> row::Reference;
-    MINER_PAYOUT [0x43] miner_payout(address: &str, id: u64) -> row::Reference;
-    PREFERENCES [0x44] preferences(address: &str) -> row::MinerPreferences;
+    PAYOUT [0x40] PerCoin payout(id: u64) -> row::Payout;
+    VARIANT [0x41] PerCoin variant(id: u64, number: u64) -> row::Variant;
+    VARIANT_OWNER [0x42] PerCoin variant_owner(tx_hash: &[u8]) -> row::Reference;
+    MINER_PAYOUT [0x43] PerCoin miner_payout(address: &str, id: u64) -> row::Reference;
+    PREFERENCES [0x44] PerCoin preferences(address: &str) -> row::MinerPreferences;
     /// Why an address is not paid.
-    HOLD [0x45] hold(address: &str) -> row::Hold;
+    HOLD [0x45] PerCoin hold(address: &str) -> row::Hold;
     /// Index of the balances that reach a threshold of the miner's own.
-    OWN_BALANCE [0x46] own_balance(balance_atomic: u64, address: &str) -> Mark;
+    OWN_BALANCE [0x46] PerCoin own_balance(balance_atomic: u64, address: &str) -> Mark;
     /// Index of the payouts that were abandoned.
-    ABANDONED [0x47] abandoned(id: u64) -> row::Reference;
-    RECOVERY [0x48] recovery() -> row::Recovery, given;
+    ABANDONED [0x47] PerCoin abandoned(id: u64) -> row::Reference;
+    RECOVERY [0x48] PerCoin recovery() -> row::Recovery, given;
     /// The log index at which the move of this index was reversed.
-    REVERSAL [0x49] reversal(index: u64) -> row::Reference, given;
-    APPROVAL_WATCH [0x4a] approval_watch() -> row::ApprovalWatch, given;
-    FEE_PAYMENTS [0x4b] fee_payments() -> row::FeePayments, given;
+    REVERSAL [0x49] PerCoin reversal(index: u64) -> row::Reference, given;
+    APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
+    FEE_PAYMENTS [0x4b] PerCoin fee_payments() -> row::FeePayments, given;
 
-    BANS_HEAD [0x50, 0] bans_head() -> row::Bans;
+    BANS_HEAD [0x50, 0] PerCoin bans_head() -> row::Bans;
     /// The ban of a worker.
-    BAN [0x50, 1] ban(address: &str, worker: &str) -> row::Ban;
+    BAN [0x50, 1] PerCoin ban(address: &str, worker: &str) -> row::Ban;
     /// Index of bans by when they are over.
-    BAN_END [0x50, 2] ban_end(until_ms: u64, address: &str, worker: &str) -> Mark;
+    BAN_END [0x50, 2] PerCoin ban_end(until_ms: u64, address: &str, worker: &str) -> Mark;
     /// The ban of a network or of an address; the other part is empty.
-    BROAD_BAN [0x50, 3] broad_ban(network: &str, address: &str) -> row::Ban;
-    TOKEN [0x51] token(address: &str, id: &[u8]) -> row::Token;
-    TOKEN_RULE [0x52] token_rule(address: &str) -> row::TokenRule;
-    TOKENS_HEAD [0x53] tokens_head() -> row::TokensHead;
-    OWNER [0x54] owner(address: &str) -> row::Owner, given;
-    LABEL [0x55] label(address: &str, worker: &str) -> row::OwnLabel, given;
+    BROAD_BAN [0x50, 3] PerCoin broad_ban(network: &str, address: &str) -> row::Ban;
+    TOKEN [0x51] PerCoin token(address: &str, id: &[u8]) -> row::Token;
+    TOKEN_RULE [0x52] PerCoin token_rule(address: &str) -> row::TokenRule;
+    TOKENS_HEAD [0x53] PerCoin tokens_head() -> row::TokensHead;
+    OWNER [0x54] PerCoin owner(address: &str) -> row::Owner, given;
+    LABEL [0x55] PerCoin label(address: &str, worker: &str) -> row::OwnLabel, given;
     /// When the books began anew.
-    BEGINNING [0x56] beginning() -> row::Beginning, given;
+    BEGINNING [0x56] PerCoin beginning() -> row::Beginning, given;
     /// The time to which the ledger was last set back.
-    REWOUND [0x57] rewound() -> row::Reference, given;
+    REWOUND [0x57] Global rewound() -> row::Reference, given;
 
-    JOURNAL_ENTRY [0x60] journal_entry(index: u64, entry: EntryKind) -> row::JournalEntry;
-    JOURNAL_LINE [0x61] journal_line(index: u64, entry: EntryKind, miner: u64) -> row::JournalLine;
+    JOURNAL_ENTRY [0x60] PerCoin journal_entry(index: u64, entry: EntryKind) -> row::JournalEntry;
+    JOURNAL_LINE [0x61] PerCoin journal_line(index: u64, entry: EntryKind, miner: u64) -> row::JournalLine;
     /// That a miner has a line in an entry.
-    STATEMENT [0x62] statement(miner: u64, index: u64, entry: EntryKind) -> Mark;
-    JOURNAL_OF_BLOCK [0x63] journal_of_block(block: u64, index: u64, entry: EntryKind) -> Mark;
-    JOURNAL_OF_PAYOUT [0x64] journal_of_payout(payout: u64, index: u64, entry: EntryKind) -> Mark;
+    STATEMENT [0x62] PerCoin statement(miner: u64, index: u64, entry: EntryKind) -> Mark;
+    JOURNAL_OF_BLOCK [0x63] PerCoin journal_of_block(block: u64, index: u64, entry: EntryKind) -> Mark;
+    JOURNAL_OF_PAYOUT [0x64] PerCoin journal_of_payout(payout: u64, index: u64, entry: EntryKind) -> Mark;
     /// When an entry began.
-    JOURNAL_TIME [0x65] journal_time(time_ms: u64, index: u64) -> row::Reference;
+    JOURNAL_TIME [0x65] PerCoin journal_time(time_ms: u64, index: u64) -> row::Reference;
     /// Weights of a block, of miners from the number `first` on.
-    BLOCK_WEIGHTS [0x66] block_weights(number: u64, first: u64) -> row::Weights;
-    WINDOW_SUM [0x67] window_sum(miner: u64) -> row::Score;
+    BLOCK_WEIGHTS [0x66] PerCoin block_weights(number: u64, first: u64) -> row::Weights;
+    WINDOW_SUM [0x67] PerCoin window_sum(miner: u64) -> row::Score;
     /// Blocks whose amount is not handed out to all miners yet.
-    BLOCK_UNDISTRIBUTED [0x68] block_undistributed(number: u64) -> row::Reference;
-    PAID_HOUR [0x69] paid_hour() -> row::PaidHour, given;
-    DEBT_HOUR [0x6c] debt_hour() -> row::PaidHour, given;
-    RESERVE [0x6a] reserve() -> row::Reserve, given;
-    RESERVE_INCOMES [0x6b] reserve_incomes() -> row::ReserveIncomes, given;
+    BLOCK_UNDISTRIBUTED [0x68] PerCoin block_undistributed(number: u64) -> row::Reference;
+    PAID_HOUR [0x69] PerCoin paid_hour() -> row::PaidHour, given;
+    DEBT_HOUR [0x6c] PerCoin debt_hour() -> row::PaidHour, given;
+    RESERVE [0x6a] PerCoin reserve() -> row::Reserve, given;
+    RESERVE_INCOMES [0x6b] PerCoin reserve_incomes() -> row::ReserveIncomes, given;
 
-    USER_TOTALS [0x70] user_totals() -> row::UserTotals;
-    USER [0x71] user(id: u64) -> row::User;
-    USER_NAME [0x72, 0] user_name(name: &str) -> row::Reference;
-    CREDENTIAL [0x72, 1] credential(hash: &[u8]) -> row::Reference;
-    FOLLOWER [0x72, 2] follower(address: &str, user: u64) -> row::Reference;
-    OWNING_USER [0x72, 3] owning_user(address: &str) -> row::Reference;
-    OPERATOR [0x72, 4] operator(name: &str) -> row::Reference;
-    PENDING_USER [0x72, 5] pending_user(name: &str) -> row::Reference;
+    USER_TOTALS [0x70] Global user_totals() -> row::UserTotals;
+    USER [0x71] Global user(id: u64) -> row::User;
+    USER_NAME [0x72, 0] Global user_name(name: &str) -> row::Reference;
+    CREDENTIAL [0x72, 1] Global credential(hash: &[u8]) -> row::Reference;
+    FOLLOWER [0x72, 2] Global follower(address: &str, user: u64) -> row::Reference;
+    OWNING_USER [0x72, 3] Global owning_user(address: &str) -> row::Reference;
+    OPERATOR [0x72, 4] Global operator(name: &str) -> row::Reference;
+    PENDING_USER [0x72, 5] Global pending_user(name: &str) -> row::Reference;
     /// Index of users by when it is looked at whether they are idle.
-    USER_REVIEW [0x72, 6] user_review(time_ms: u64, user: u64) -> row::Reference;
-    COUNT [0x73] count(day: u64, quota: u64, who: &[u8]) -> row::Count, given;
-    GROUPS [0x74] groups(user: u64) -> row::Groups, given;
-    WORKER_CHOICE [0x75] worker_choice(user: u64, address: &str, name: &str) -> row::WorkerChoice;
-    NOTICE_SETTINGS [0x76] notice_settings(user: u64) -> row::NoticeSettings, given;
-    OUTBOX [0x77] outbox() -> row::Outbox;
-    NOTICE [0x78] notice(id: u64) -> row::Notice;
-    NOTICE_DUE [0x79, 0] notice_due(time_ms: u64, id: u64) -> row::Reference;
-    NOTICE_ENDED [0x79, 1] notice_ended(id: u64) -> row::Reference;
-    USER_NOTICE [0x79, 2] user_notice(user: u64, id: u64) -> row::Reference;
-    REPORT_END [0x79, 3] report_end(time_ms: u64, user: u64, subject: &[u8]) -> row::Reference;
+    USER_REVIEW [0x72, 6] Global user_review(time_ms: u64, user: u64) -> row::Reference;
+    COUNT [0x73] Global count(day: u64, quota: u64, who: &[u8]) -> row::Count, given;
+    GROUPS [0x74] Global groups(user: u64) -> row::Groups, given;
+    WORKER_CHOICE [0x75] Global worker_choice(user: u64, address: &str, name: &str) -> row::WorkerChoice;
+    NOTICE_SETTINGS [0x76] Global notice_settings(user: u64) -> row::NoticeSettings, given;
+    OUTBOX [0x77] Global outbox() -> row::Outbox;
+    NOTICE [0x78] Global notice(id: u64) -> row::Notice;
+    NOTICE_DUE [0x79, 0] Global notice_due(time_ms: u64, id: u64) -> row::Reference;
+    NOTICE_ENDED [0x79, 1] Global notice_ended(id: u64) -> row::Reference;
+    USER_NOTICE [0x79, 2] Global user_notice(user: u64, id: u64) -> row::Reference;
+    REPORT_END [0x79, 3] Global report_end(time_ms: u64, user: u64, subject: &[u8]) -> row::Reference;
     /// Index of confirmed mailboxes, for logins.
-    MAILBOX [0x79, 4] mailbox(fingerprint: &[u8], user: u64) -> row::Reference;
+    MAILBOX [0x79, 4] Global mailbox(fingerprint: &[u8], user: u64) -> row::Reference;
     /// What happened to an address whose followers are still to be told.
-    EVENT [0x7a] event(id: u64) -> Fact;
-    REPORT [0x7b] report(user: u64, subject: &[u8]) -> row::Report;
-    INVITATIONS [0x7c] invitations() -> row::Invitations, given;
+    EVENT [0x7a] Global event(id: u64) -> Fact;
+    REPORT [0x7b] Global report(user: u64, subject: &[u8]) -> row::Report;
+    INVITATIONS [0x7c] Global invitations() -> row::Invitations, given;
 
-    CREDIT_HEAD [0x80] credit_head() -> row::CreditHead, given;
-    CREDIT [0x81] credit(miner: u64, day: u64) -> row::Credit, given;
-    REFERRER [0x82] referrer(user: u64) -> row::Referrer;
-    REFERRAL_CODE [0x83] referral_code(code: &str) -> row::Reference;
-    REFERRAL [0x84] referral(miner: u64) -> row::Referral, given;
+    CREDIT_HEAD [0x80] PerCoin credit_head() -> row::CreditHead, given;
+    CREDIT [0x81] PerCoin credit(miner: u64, day: u64) -> row::Credit, given;
+    REFERRER [0x82] PerCoin referrer(user: u64) -> row::Referrer;
+    REFERRAL_CODE [0x83] Global referral_code(code: &str) -> row::Reference;
+    REFERRAL [0x84] PerCoin referral(miner: u64) -> row::Referral, given;
     /// What the running day's run has gathered for a referrer, until it pays it.
-    COMMISSION_DUE [0x85] commission_due(user: u64) -> row::Commission;
-    COMMISSION [0x86] commission(user: u64, day: u64) -> row::Commission;
-    BONUS [0x87] bonus(last_day: u64) -> row::Bonus, given;
-    BONUS_PART [0x88] bonus_part(last_day: u64, miner: u64) -> row::BonusPart;
+    COMMISSION_DUE [0x85] PerCoin commission_due(user: u64) -> row::Commission;
+    COMMISSION [0x86] PerCoin commission(user: u64, day: u64) -> row::Commission;
+    BONUS [0x87] PerCoin bonus(last_day: u64) -> row::Bonus, given;
+    BONUS_PART [0x88] PerCoin bonus_part(last_day: u64, miner: u64) -> row::BonusPart;
 }

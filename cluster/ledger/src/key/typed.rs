@@ -4,11 +4,9 @@ use std::marker::PhantomData;
 
 use raftpool_proto::ledger::{EntryKind, Span};
 
+use super::table::SCOPES;
+use crate::coin::CoinId;
 use crate::series::step::{Owner, Step};
-
-/// The coin every key begins with. The books of another coin are the same under its number, which
-/// [`set_coin`] puts in this place.
-pub const COIN_XELIS: u32 = 1;
 
 const COIN_BYTES: usize = 4;
 
@@ -17,6 +15,13 @@ pub(super) const PREFIX: usize = COIN_BYTES + 1;
 
 /// What lies under a key that says everything by itself.
 pub struct Mark;
+
+/// Whether a kind of record exists once, or once for each coin.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    Global,
+    PerCoin,
+}
 
 /// A kind of record: its number in keys, and its type.
 pub(super) struct Kind<R> {
@@ -33,7 +38,7 @@ impl<R> Kind<R> {
     /// The key of the only record, or what the keys of all records begin with.
     pub(super) fn key(&self) -> Key<R> {
         let mut bytes = Vec::with_capacity(PREFIX + 72);
-        bytes.extend_from_slice(&COIN_XELIS.to_be_bytes());
+        bytes.extend_from_slice(&CoinId::DEFAULT.number().to_be_bytes());
         bytes.extend_from_slice(self.tag);
         Key::of(bytes)
     }
@@ -133,9 +138,20 @@ impl<A: Part, B: Part> Part for (A, B) {
     }
 }
 
+/// Whether each coin has a record of its own under this key.
+pub(crate) fn is_per_coin(key: &[u8]) -> bool {
+    let scope = |kind: &u8| SCOPES[usize::from(*kind)];
+    key.get(COIN_BYTES).and_then(scope) == Some(Scope::PerCoin)
+}
+
+/// The coin that a key begins with.
+pub(crate) fn coin_of(key: &[u8]) -> CoinId {
+    CoinId::new(key.first_chunk().copied().map_or(0, u32::from_be_bytes))
+}
+
 /// Puts another coin's number into a key.
-pub(crate) fn set_coin(key: &mut [u8], coin: u32) {
-    key[..COIN_BYTES].copy_from_slice(&coin.to_be_bytes());
+pub(crate) fn set_coin(key: &mut [u8], coin: CoinId) {
+    key[..COIN_BYTES].copy_from_slice(&coin.number().to_be_bytes());
 }
 
 /// Where a record of the type `R` is kept.

@@ -134,7 +134,15 @@ pub(crate) fn report_ends_until(time_ms: u64) -> Range<Reference> {
     until(&REPORT_END, time_ms)
 }
 
-/// The report's own key in the index key of its end.
+/// The subject under which a coin's report is stored. Findings have UTF-8 keys, which never contain 0xff.
+pub(crate) fn report_subject(coin: u32, key: &[u8]) -> Vec<u8> {
+    match coin {
+        0 => key.to_vec(),
+        coin => [&[0xff_u8][..], &coin.to_be_bytes()[..], key].concat(),
+    }
+}
+
+/// The report's subject in the index key of its end.
 pub(crate) fn subject_of_report_end(key: &[u8]) -> &[u8] {
     key.get(PREFIX + 1 + 16..).unwrap_or_default()
 }

@@ -20,16 +20,14 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger as row;
 
 use crate::check::invalid;
+use crate::coin::CoinParams;
 use crate::command::PublishNetworkSample;
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::record::{each, load};
 use crate::state::Direction;
 use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, StateRead, key};
 
-/// Most blocks that the samples together cover: a day at 5 seconds a block.
-pub const NETWORK_BLOCKS_KEPT: u64 = 17_280;
 /// Most samples that are kept, should they be shorter than usual.
 pub const NETWORK_SAMPLES_KEPT: u64 = 1_440;
 /// Most blocks of one sample.
@@ -48,7 +46,7 @@ pub(crate) fn publish(
     books: &mut Draft<'_>,
     command: &PublishNetworkSample,
 ) -> Result<Outcome, Stop> {
-    check(command)?;
+    check(command, &books.coin)?;
     let sample = row::NetworkSample {
         first_topoheight: command.first_topoheight,
         last_topoheight: command.last_topoheight,
@@ -74,9 +72,11 @@ pub(crate) fn publish(
     Ok(Outcome::Done)
 }
 
-fn check(sample: &PublishNetworkSample) -> Result<(), Rejection> {
-    if !(1..=SAMPLE_BLOCKS_MAX).contains(&sample.blocks) {
-        return Err(invalid("blocks", "must be 1 to 1440"));
+fn check(sample: &PublishNetworkSample, coin: &CoinParams) -> Result<(), Rejection> {
+    // A longer sample would be dropped at once, and with it the position of the scan.
+    let blocks_max = SAMPLE_BLOCKS_MAX.min(coin.network_blocks_kept);
+    if !(1..=blocks_max).contains(&sample.blocks) {
+        return Err(invalid("blocks", format!("must be 1 to {blocks_max}")));
     }
     let last = sample.first_topoheight.checked_add(sample.blocks - 1);
     if last != Some(sample.last_topoheight) || last == Some(u64::MAX) {
@@ -89,7 +89,7 @@ fn check(sample: &PublishNetworkSample) -> Result<(), Rejection> {
         ("fees_atomic", sample.fees_atomic),
         ("rewards_atomic", sample.rewards_atomic),
     ] {
-        if amount > MAX_SUPPLY_ATOMIC {
+        if amount > coin.supply_max_atomic {
             return Err(invalid(field, "must not exceed the maximum supply"));
         }
     }
@@ -140,7 +140,8 @@ fn keep_newest(books: &mut Draft<'_>) -> Result<(), Stop> {
     let mut kept = all(books.state())?;
     let mut blocks: u64 = kept.iter().map(blocks_of).sum();
     let mut dropped = 0;
-    while blocks > NETWORK_BLOCKS_KEPT || (kept.len() - dropped) as u64 > NETWORK_SAMPLES_KEPT {
+    let blocks_max = books.coin.network_blocks_kept;
+    while blocks > blocks_max || (kept.len() - dropped) as u64 > NETWORK_SAMPLES_KEPT {
         let oldest = &kept[dropped];
         books.delete(key::network_sample(oldest.first_topoheight));
         blocks -= blocks_of(oldest);
@@ -166,7 +167,7 @@ pub(crate) fn all(state: &dyn StateRead) -> Result<Vec<row::NetworkSample>, Stat
 pub(crate) fn summary(samples: &[row::NetworkSample]) -> row::NetworkFees {
     let counted = counted(samples);
     let blocks: u64 = counted.iter().copied().map(blocks_of).sum();
-    // At most 17,280 blocks, each of at most the supply: a little below 2^65.
+    // At most 1,440 samples, each below 2^63.
     let fees: u128 = counted
         .iter()
         .map(|sample| u128::from(sample.fees_atomic))

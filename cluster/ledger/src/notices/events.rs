@@ -6,12 +6,13 @@ use row::payout::End;
 
 use super::outbox::{change_totals, tell};
 use crate::check::hex;
+use crate::coin::CoinId;
 use crate::command::{Fact, NoticeKind, Payee};
 use crate::draft::Draft;
 use crate::key::{self, Key};
 use crate::record::keys;
 use crate::stop::Stop;
-use crate::users::addresses::owns;
+use crate::users::addresses::{follows_in, owns};
 use crate::version::has_security;
 
 /// Most events that wait; further ones are dropped.
@@ -80,6 +81,7 @@ pub(crate) fn announce(books: &mut Draft<'_>, mut fact: Fact) -> Result<(), Stop
         outbox.events += 1;
         outbox.last_id = outbox.last_id.saturating_add(1);
         fact.time_ms = books.time_ms;
+        fact.coin = books.coin.id.field();
         books.put(key::event(outbox.last_id), &fact);
     } else {
         outbox.dropped = outbox.dropped.saturating_add(1);
@@ -97,27 +99,30 @@ pub(crate) fn tell_followers(books: &mut Draft<'_>) -> Result<(), Stop> {
         change_totals(books, |outbox| {
             outbox.events = outbox.events.saturating_sub(1)
         })?;
-        // Which blocks a hidden address has found is not public.
-        let is_private =
-            fact.kind() == NoticeKind::BlockFound && books.view().is_hidden(&fact.miner)?;
-        let followers = books
-            .view()
-            .users_in(key::followers(&fact.miner), usize::MAX)?;
-        for user in followers
-            .iter()
-            .filter(|user| !is_private || owns(user, &fact.miner))
-        {
-            let mut fact = fact.clone();
-            if let Some(worker) = &fact.worker {
-                let seen = books.view().user_worker(user, &fact.miner, worker)?;
-                fact.group_id = seen.and_then(|seen| seen.group_id).unwrap_or_default();
-            }
-            tell(books, user, fact)?;
-        }
-        told += followers.len();
+        let coin = CoinId::new(fact.coin);
+        told += books.in_coin(coin, |draft| tell_of(draft, &fact))?;
         if told >= TOLD_PER_STEP {
             break;
         }
     }
     Ok(())
+}
+
+/// Notifies the followers of an address of the draft's coin, and returns their number.
+fn tell_of(books: &mut Draft<'_>, fact: &Fact) -> Result<usize, Stop> {
+    let (coin, miner) = (books.coin.id, &fact.miner);
+    // Which blocks a hidden address has found is not public.
+    let is_private = fact.kind() == NoticeKind::BlockFound && books.view().is_hidden(miner)?;
+    let followers = books.view().users_in(key::followers(miner), usize::MAX)?;
+    let may_know =
+        |user: &&row::User| follows_in(user, coin, miner) && (!is_private || owns(user, miner));
+    for user in followers.iter().filter(may_know) {
+        let mut fact = fact.clone();
+        if let Some(worker) = &fact.worker {
+            let seen = books.view().user_worker(user, miner, worker)?;
+            fact.group_id = seen.and_then(|seen| seen.group_id).unwrap_or_default();
+        }
+        tell(books, user, fact)?;
+    }
+    Ok(followers.len())
 }

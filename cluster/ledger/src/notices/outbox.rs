@@ -90,7 +90,7 @@ pub(super) fn may_hear(user: &User, kind: NoticeKind) -> bool {
     user.state() == UserState::Active && (kind != NoticeKind::Alarm || user.role() != Role::None)
 }
 
-/// Adds a fact to the contact's notice of a kind that nobody has begun to send, or to a new one.
+/// Adds a fact to the contact's notice of a kind and coin that nobody has begun to send, or to a new one.
 fn post(
     books: &mut Draft<'_>,
     user_id: u64,
@@ -99,7 +99,9 @@ fn post(
     fact: &Fact,
 ) -> Result<(), Stop> {
     let now_ms = books.time_ms;
-    let newest = contact.newest_notices.get(&kind.into());
+    // Amounts of different coins must not be added.
+    let slot = i32::from(kind) | (fact.coin.cast_signed() << 16);
+    let newest = contact.newest_notices.get(&slot);
     let due_at_ms = match (
         newest.map_or(Ok(None), |id| books.view().notice(*id))?,
         kind,
@@ -118,9 +120,10 @@ fn post(
     let Some(id) = make_room(books)? else {
         return count_dropped(books);
     };
-    contact.newest_notices.insert(kind.into(), id);
+    contact.newest_notices.insert(slot, id);
     let notice = Notice {
         due_at_ms,
+        coin: fact.coin,
         ..blank(books, id, user_id, contact, kind)
     };
     merge(books, notice, fact)

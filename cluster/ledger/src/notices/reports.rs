@@ -5,13 +5,14 @@ use raftpool_proto::ledger::{Reference, Report, User};
 use super::outbox::{change_totals, count_dropped, tell};
 use super::{KINDS, change_settings, cut};
 use crate::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
+use crate::coin::CoinId;
 use crate::command::{Fact, Finding, RaiseNotices};
 use crate::draft::Draft;
 use crate::payouts::check_term;
 use crate::quota::DAY_MS;
 use crate::stop::Stop;
+use crate::users::addresses::follows_in;
 use crate::users::check::{check_bytes, check_count, require};
-use crate::users::followed;
 use crate::users::store::recounted;
 use crate::{Outcome, Rejection, key};
 
@@ -30,14 +31,16 @@ const TEXT_BYTES_MAX: usize = 500;
 pub(crate) fn raise(books: &mut Draft<'_>, command: &RaiseNotices) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     check_count("findings per command", command.findings.len(), FINDINGS_MAX)?;
+    let coin = books.coin.id.field();
     for finding in &command.findings {
         check_bytes("key", &finding.key, KEY_BYTES_MAX)?;
-        let fact = finding.fact.as_ref().map(tidied).transpose()?;
+        let fact = finding.fact.as_ref().map(|fact| tidied(fact, coin));
+        let fact = fact.transpose()?;
         let Some(user) = books.view().user(finding.user_id)? else {
             continue;
         };
         let is_news = match finding.is_end {
-            true => end(books, user.id, &finding.key)?,
+            true => end(books, user.id, &key::report_subject(coin, &finding.key))?,
             false => begin(books, finding, fact.clone())?,
         };
         if let Some(fact) = fact.filter(|fact| is_news && concerns(&user, fact)) {
@@ -48,10 +51,10 @@ pub(crate) fn raise(books: &mut Draft<'_>, command: &RaiseNotices) -> Result<Out
 }
 
 fn concerns(user: &User, fact: &Fact) -> bool {
-    fact.miner.is_empty() || followed(user, &fact.miner).is_some()
+    fact.miner.is_empty() || follows_in(user, CoinId::new(fact.coin), &fact.miner)
 }
 
-fn tidied(fact: &Fact) -> Result<Fact, Rejection> {
+fn tidied(fact: &Fact, coin: u32) -> Result<Fact, Rejection> {
     require(
         KINDS.contains(&fact.kind()),
         "kind",
@@ -66,6 +69,7 @@ fn tidied(fact: &Fact) -> Result<Fact, Rejection> {
     Ok(Fact {
         name: cut(&fact.name, TEXT_BYTES_MAX),
         text: cut(&fact.text, TEXT_BYTES_MAX),
+        coin,
         ..fact.clone()
     })
 }
@@ -73,7 +77,9 @@ fn tidied(fact: &Fact) -> Result<Fact, Rejection> {
 /// Keeps a report; whether it is a new one.
 fn begin(books: &mut Draft<'_>, finding: &Finding, fact: Option<Fact>) -> Result<bool, Stop> {
     let (user_id, now_ms) = (finding.user_id, books.time_ms);
-    let key = key::report(user_id, &finding.key);
+    let coin = books.coin.id.field();
+    let subject = key::report_subject(coin, &finding.key);
+    let key = key::report(user_id, &subject);
     if let Some(known) = books.get(&key)? {
         if known.until_ms > now_ms {
             return Ok(false);
@@ -96,10 +102,11 @@ fn begin(books: &mut Draft<'_>, finding: &Finding, fact: Option<Fact>) -> Result
         fact,
         raised_at_ms: now_ms,
         until_ms,
+        coin,
     };
     books.put(key, &report);
     books.put(
-        key::report_end(until_ms, user_id, &finding.key),
+        key::report_end(until_ms, user_id, &subject),
         &Reference { number: user_id },
     );
     recount(books, user_id, 0, 1)?;
@@ -116,8 +123,9 @@ fn end(books: &mut Draft<'_>, user_id: u64, subject: &[u8]) -> Result<bool, Stop
 }
 
 fn remove(books: &mut Draft<'_>, user_id: u64, report: &Report) -> Result<(), Stop> {
-    books.delete(key::report(user_id, &report.key));
-    books.delete(key::report_end(report.until_ms, user_id, &report.key));
+    let subject = key::report_subject(report.coin, &report.key);
+    books.delete(key::report(user_id, &subject));
+    books.delete(key::report_end(report.until_ms, user_id, &subject));
     recount(books, user_id, 1, 0)
 }
 
@@ -144,7 +152,7 @@ pub(crate) fn forget_old(books: &mut Draft<'_>, limit: usize) -> Result<(), Stop
 }
 
 pub(super) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
-    for report in books.view().reports(user_id)? {
+    for report in books.view().reports_of_all_coins(user_id)? {
         remove(books, user_id, &report)?;
     }
     Ok(())

@@ -43,7 +43,8 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         let id = user_of(key);
         found.reports += 1;
         users.entry(id).or_default().1 += 1;
-        wanted.push((key::report_end(report.until_ms, id, &report.key), id));
+        let subject = key::report_subject(report.coin, &report.key);
+        wanted.push((key::report_end(report.until_ms, id, &subject), id));
         Ok(())
     })?;
     for (id, (counted, reports)) in users {

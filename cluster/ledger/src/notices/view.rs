@@ -75,8 +75,14 @@ impl LedgerView<'_> {
         self.page_back(range, limit, |_, id| self.notice_at(id))
     }
 
-    /// What leaders have reported to a user and not ended, in order of key.
+    /// What leaders have reported to a user under this view's coin and not ended, in order of key.
     pub fn reports(&self, user_id: u64) -> Result<Vec<Report>> {
+        let mut reports = self.reports_of_all_coins(user_id)?;
+        reports.retain(|report| report.coin == self.coin_id().field());
+        Ok(reports)
+    }
+
+    pub(super) fn reports_of_all_coins(&self, user_id: u64) -> Result<Vec<Report>> {
         self.page(key::reports(user_id), usize::MAX, |_, report| Ok(report))
     }
 

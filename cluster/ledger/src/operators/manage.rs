@@ -4,6 +4,7 @@ use raftpool_proto::ledger::{self as row, User, UserAction};
 
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
+use crate::coin::CoinId;
 use crate::command::manage_user::Action;
 use crate::command::{
     CreateUser, CredentialKind, Fact, ManageUser, Role, SecurityEvent, UserState,
@@ -118,7 +119,7 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
     let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
     if has_security && role_before >= Role::Cashier && (!may_approve || done == UserAction::Deleted)
     {
-        approval::withdraw(books, &user.name)?;
+        books.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
     }
     keep(books, &user, role_before, done, &command.reason)?;
     Ok(Outcome::Done)
@@ -163,7 +164,7 @@ pub(super) fn set_role(
     Ok(())
 }
 
-/// Writes what was done to a user into the audit log.
+/// Writes what was done to a user into the default coin's audit log.
 pub(crate) fn keep(
     books: &mut Draft<'_>,
     user: &User,
@@ -181,9 +182,6 @@ pub(crate) fn keep(
         action: action.into(),
         role: user.role,
     };
-    Ok(audit(
-        books,
-        reason,
-        row::audit::Change::UserManaged(managed),
-    )?)
+    let change = row::audit::Change::UserManaged(managed);
+    books.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
 }

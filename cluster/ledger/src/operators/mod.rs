@@ -167,16 +167,22 @@ pub(crate) fn act(
             row::audit::Change::WorkerBanned(ban.clone()),
         )?;
     }
-    commands::run(books, body)
+    let coin = commands::coin_for(body, books.coin.id);
+    books.in_coin(coin, |draft| commands::run(draft, body))
 }
 
 impl LedgerView<'_> {
-    /// Whether operators need two-factor authentication for changes in the panel.
+    /// Whether operators need two-factor authentication for changes in the panel. `settings` are those of
+    /// this view's coin; only the default coin's hold the rule.
     ///
     /// # Errors
     /// When the state cannot be read.
     pub fn operators_need_second_factor(&self, settings: &Settings) -> ViewResult<bool> {
-        Ok(match settings.operator_second_factor() {
+        let rule = match self.coin_id().is_default() {
+            true => settings.operator_second_factor(),
+            false => self.pool_settings()?.operator_second_factor(),
+        };
+        Ok(match rule {
             SecondFactorRule::Auto => self.load(key::created_with())?.is_some(),
             rule => rule == SecondFactorRule::Required,
         })

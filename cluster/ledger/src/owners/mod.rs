@@ -147,8 +147,9 @@ pub(crate) fn change(
     settings: &Settings,
     command: &ChangeByOwner,
 ) -> Result<Outcome, Stop> {
-    count(books, command)?;
     let miner = &command.miner;
+    users::addresses::check_coin(books, miner)?;
+    count(books, command)?;
     set_preferences(books, settings, command)?;
     if let Some(is_required) = command.is_token_required {
         let rule = RequireToken {
@@ -186,7 +187,7 @@ pub(crate) fn change(
     if policy::changes_other_terms(command)
         && let Some(user) = books.view().owning_user(miner)?
     {
-        let fact = policy::fact_of(SecurityEvent::TermsChanged, miner, None);
+        let fact = policy::fact_of(SecurityEvent::TermsChanged, books.coin.id, miner, None);
         policy::report(books, &user, fact)?;
     }
     if command.evicts_account {

@@ -12,7 +12,7 @@ use crate::command::command::Body;
 use crate::command::{ApprovePayout, RejectPayout, Settings};
 use crate::draft::Draft;
 use crate::notices::events;
-use crate::payouts::open::{give_back, open};
+use crate::payouts::open::{all_open, give_back, open};
 use crate::payouts::pause::pause_for;
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
@@ -76,21 +76,16 @@ impl LedgerView<'_> {
     }
 }
 
-/// Takes an operator's approval off the open payout, unless that is signed.
+/// Takes an operator's approval off the open payouts that are not signed.
 pub(crate) fn withdraw(books: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
-    let id = books.get_or_default(&key::payout_head())?.open_id;
-    let Some(mut payout) = books.get(&key::payout(id))?.filter(|it| it.variants == 0) else {
-        return Ok(());
-    };
-    payout.approval.take_if(|given| is_by(given, name));
-    if payout
-        .first_approval
-        .take_if(|it| is_by(it, name))
-        .is_some()
-    {
-        payout.first_approval = payout.approval.take();
+    for mut payout in all_open(books)?.into_iter().filter(|it| it.variants == 0) {
+        payout.approval.take_if(|given| is_by(given, name));
+        let first = payout.first_approval.take_if(|it| is_by(it, name));
+        if first.is_some() {
+            payout.first_approval = payout.approval.take();
+        }
+        books.put(key::payout(payout.id), &payout);
     }
-    books.put(key::payout(id), &payout);
     Ok(())
 }
 

@@ -11,7 +11,7 @@ use crate::draft::Draft;
 use crate::invariant::broken;
 use crate::journal::Subject;
 use crate::notices::events;
-use crate::payouts::open::{close, find, split_fee, sums};
+use crate::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payouts::sign::find_variant;
 use crate::payouts::{fee_budget, late};
 use crate::stop::Stop;
@@ -56,6 +56,7 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<
     events::payout_sent(books, &payout)?;
     books.change(key::payout_head(), |head| {
         head.nonce_floor = head.nonce_floor.max(add(payout.nonce, 1, "nonce")?);
+        head.executable_abandoned_ids.retain(|other| *other != id);
         Ok(())
     })?;
     books.change(key::totals(), |totals| {
@@ -66,6 +67,7 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<
 }
 
 fn book(books: &mut Draft<'_>, payout: &row::Payout, fee_atomic: u64) -> Result<(), Stop> {
+    let is_only_one = open_ids(&books.get_or_default(&key::payout_head())?).len() == 1;
     let subject = Subject::Payout(payout.id);
     books.begin_entry(EntryKind::PayoutConfirmed, subject, "");
     for (payee, borne) in payout
@@ -83,7 +85,7 @@ fn book(books: &mut Draft<'_>, payout: &row::Payout, fee_atomic: u64) -> Result<
             books.transfer_of(&mut open, Account::InFlight, to, amount)?;
         }
         let left = open.miner.in_flight_atomic;
-        if left > 0 {
+        if left > 0 && is_only_one {
             let detail = format!("{} has {left} in flight twice", payee.address);
             return Err(broken("L5", detail).into());
         }

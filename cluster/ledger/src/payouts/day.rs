@@ -8,6 +8,7 @@ use raftpool_proto::ledger as row;
 
 use crate::Rejection;
 use crate::arithmetic::add;
+use crate::coin::Currency;
 use crate::command::Settings;
 use crate::stop::Stop;
 
@@ -32,6 +33,7 @@ pub(super) fn take(
     settings: &Settings,
     time_ms: u64,
     debits: u64,
+    currency: Currency,
 ) -> Result<(), Stop> {
     let day = day_of(time_ms);
     let taken_atomic = taken_on(head, day);
@@ -41,6 +43,7 @@ pub(super) fn take(
             asked_atomic: debits,
             taken_atomic,
             limit_atomic,
+            currency,
         }
         .into());
     }

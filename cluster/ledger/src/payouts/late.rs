@@ -12,7 +12,8 @@ use crate::journal::Subject;
 use crate::key;
 use crate::payouts::confirm::fees_of_payees;
 use crate::payouts::fee_budget;
-use crate::payouts::open::{open, split_fee, withdraw};
+use crate::payouts::inputs::share_slot;
+use crate::payouts::open::{all_open, split_fee, withdraw};
 use crate::stop::Stop;
 
 /// Charges an abandoned payout to its payees and the pool, as its confirmation would have.
@@ -59,14 +60,13 @@ pub(super) fn charge(
 
 /// Ends the open payout, which may hold the same balances, unless it can still execute.
 fn withdraw_successor(books: &mut Draft<'_>, executed: &row::Payout) -> Result<(), Stop> {
-    let open_id = books.get_or_default(&key::payout_head())?.open_id;
-    if open_id == 0 {
+    // With inputs, only a payout with the same anchor can have been given the same balances.
+    let is_successor = |open: &row::Payout| {
+        share_slot(open, executed) || (open.variants == 0 && open.inputs.is_empty())
+    };
+    let Some(successor) = all_open(books)?.into_iter().find(is_successor) else {
         return Ok(());
-    }
-    let successor = open(books, open_id)?;
-    if successor.variants > 0 && successor.nonce != executed.nonce {
-        return Ok(());
-    }
+    };
     let reason = format!("abandoned payout {} was executed", executed.id);
     withdraw(books, successor, &reason)
 }

@@ -1,6 +1,7 @@
 //! Payouts: reserved, signed, confirmed, released or abandoned (promise P3).
 //!
-//! One payout is open at a time and bound to one nonce of the chain. Its balances are in flight
+//! A payout is bound to one nonce of the chain, and then it is the only open one, or to wallet outputs
+//! (`inputs.rs`), and then several may be open and end in any order. Its balances are in flight
 //! from the reservation on, until a variant is final on the chain or, while nothing was signed,
 //! until it is released. Commands that lead to a transaction carry the proposer's term, so that
 //! a deposed leader can add nothing.
@@ -16,6 +17,7 @@ pub(crate) mod approval;
 mod confirm;
 mod day;
 pub(crate) mod fee_budget;
+pub(crate) mod inputs;
 mod late;
 mod open;
 mod pause;

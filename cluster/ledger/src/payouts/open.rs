@@ -1,4 +1,4 @@
-//! The open payout: what is common to all that may happen to it.
+//! The open payouts: what is common to everything that may happen to one.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -32,6 +32,12 @@ pub(super) fn give_back(
         books.close_miner(open)?;
     }
     fee_budget::close(books, &payout, 0)?;
+    if !payout.inputs.is_empty() && matches!(&end, End::Abandoned(end) if end.keeps_nonce) {
+        books.change(key::payout_head(), |head| {
+            head.executable_abandoned_ids.push(payout.id);
+            Ok(())
+        })?;
+    }
     payout.end = Some(end);
     close(books, &payout)?;
     if !is_released {
@@ -86,10 +92,34 @@ pub(super) fn find(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
         .ok_or_else(|| Rejection::PayoutNotOpen(id).into())
 }
 
-/// The payout, if it is the open one.
+/// The IDs of the open payouts, oldest first.
+pub(super) fn open_ids(head: &row::PayoutHead) -> Vec<u64> {
+    let oldest = (head.open_id > 0).then_some(head.open_id);
+    oldest
+        .into_iter()
+        .chain(head.later_open_ids.clone())
+        .collect()
+}
+
+pub(super) fn set_open_ids(head: &mut row::PayoutHead, ids: Vec<u64>) {
+    let mut ids = ids.into_iter();
+    head.open_id = ids.next().unwrap_or(0);
+    head.later_open_ids = ids.collect();
+}
+
+/// The open payouts, oldest first.
+pub(super) fn all_open(books: &Draft<'_>) -> Result<Vec<row::Payout>, Stop> {
+    let head = books.get_or_default(&key::payout_head())?;
+    open_ids(&head)
+        .into_iter()
+        .map(|id| find(books, id))
+        .collect()
+}
+
+/// The payout, if it is open.
 pub(super) fn open(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
     let head = books.get_or_default(&key::payout_head())?;
-    if id == 0 || head.open_id != id {
+    if !open_ids(&head).contains(&id) {
         return Err(Rejection::PayoutNotOpen(id).into());
     }
     find(books, id)
@@ -99,9 +129,13 @@ pub(super) fn open(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
 pub(super) fn close(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
     books.put(key::payout(payout.id), payout);
     books.change(key::payout_head(), |head| {
-        head.open_id = 0;
-        head.open_debit_atomic = 0;
-        head.open_fee_budget_atomic = 0;
+        let mut ids = open_ids(head);
+        ids.retain(|id| *id != payout.id);
+        set_open_ids(head, ids);
+        // L5 compares both totals with the accounts after the command.
+        head.open_debit_atomic = head.open_debit_atomic.saturating_sub(sums(payout).debits);
+        let budget_atomic = payout.pool_fee_budget_atomic;
+        head.open_fee_budget_atomic = head.open_fee_budget_atomic.saturating_sub(budget_atomic);
         Ok(())
     })
 }

@@ -26,14 +26,13 @@ use crate::command::{
     Account, ConfirmPayout, ExecutedSpend, PaidTo, Payee, ReconcilePayouts, Settings,
 };
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
 use crate::payouts::open::{open, withdraw};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{day, fee_budget, recovery};
+use crate::payouts::{day, fee_budget, inputs, recovery};
 use crate::record::each;
-use crate::settings::{PAYEES_MAX, is_fee_borne_by_pool};
+use crate::settings::is_fee_borne_by_pool;
 use crate::state::Direction;
 use crate::stop::Stop;
 use crate::version::has_corrections;
@@ -119,11 +118,15 @@ fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) ->
     if spend.nonce == u64::MAX {
         return Err(invalid("nonce", "must be below the maximum 64-bit value").into());
     }
-    if spend.fee_atomic > MAX_SUPPLY_ATOMIC {
+    if spend.fee_atomic > books.coin.supply_max_atomic {
         return Err(invalid("fee_atomic", "exceeds the maximum supply").into());
     }
-    if spend.payees.is_empty() || spend.payees.len() > PAYEES_MAX as usize {
-        return Err(invalid("payees", format!("must have 1 to {PAYEES_MAX} entries")).into());
+    if inputs::is_of_version_9(spend) {
+        inputs::check_spend(books, spend)?;
+    }
+    let payees_max = books.coin.payees_max;
+    if spend.payees.is_empty() != spend.is_written_off || spend.payees.len() > payees_max as usize {
+        return Err(invalid("payees", format!("must have 1 to {payees_max} entries")).into());
     }
     let mut seen = BTreeSet::new();
     for PaidTo {
@@ -138,7 +141,7 @@ fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) ->
         if !seen.insert(address) {
             return Err(invalid("payees", format!("{address} is listed twice")).into());
         }
-        if *amount_atomic == 0 || *amount_atomic > MAX_SUPPLY_ATOMIC {
+        if *amount_atomic == 0 || *amount_atomic > books.coin.supply_max_atomic {
             let problem = "must be above 0 and at most the maximum supply";
             return Err(invalid("amount_atomic", problem).into());
         }
@@ -158,6 +161,12 @@ fn matching_payout(
         block_hash: spend.block_hash.clone(),
         topoheight: spend.topoheight,
     };
+    if !spend.inputs.is_empty() {
+        return match books.get(&key::variant_owner(&spend.tx_hash))? {
+            Some(owner) => Ok(Some(confirmation(owner.number))),
+            None => inputs::make_room(books, spend).map(|()| None),
+        };
+    }
     let head = books.get_or_default(&key::payout_head())?;
     if let Some(owner) = books.get(&key::variant_owner(&spend.tx_hash))?
         && owner.number != head.open_id
@@ -193,7 +202,7 @@ fn book(
     reason: &str,
 ) -> Result<(), Stop> {
     let mut head = books.get_or_default(&key::payout_head())?;
-    if spend.nonce < head.nonce_floor {
+    if spend.inputs.is_empty() && spend.nonce < head.nonce_floor {
         let problem = format!(
             "is {}, but the ledger has already used all nonces below {}",
             spend.nonce, head.nonce_floor
@@ -206,6 +215,7 @@ fn book(
         return Err(invalid("tx_hash", problem).into());
     }
     let id = add(head.last_id, 1, "payout id")?;
+    let spend = &as_recorded(spend, id);
     books.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
     let of_pool = match is_fee_borne_by_pool(settings) {
         true => spend.fee_atomic.min(fee_budget::available_atomic(books)?),
@@ -218,6 +228,8 @@ fn book(
         reserved_at_ms: books.time_ms,
         term: books.entry.term,
         variants: 1,
+        inputs: spend.inputs.clone(),
+        reserved_height: spend.inputs.first().map_or(0, |_| spend.topoheight),
         pool_fee_budget_atomic: of_pool,
         pool_fee_budget_from: fee_budget::set_aside(books, of_pool)?,
         ..row::Payout::default()
@@ -248,6 +260,18 @@ fn book(
     Ok(())
 }
 
+/// Without nonces the payout's ID takes their place, and a write-off charges no fee either.
+fn as_recorded(spend: &ExecutedSpend, id: u64) -> ExecutedSpend {
+    let mut spend = spend.clone();
+    if !spend.inputs.is_empty() {
+        spend.nonce = id;
+    }
+    if spend.is_written_off {
+        spend.fee_atomic = 0;
+    }
+    spend
+}
+
 fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> Result<(), Stop> {
     let id = payout.id;
     // Its bytes are not known, and not needed any more.
@@ -256,6 +280,7 @@ fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> 
         tx: Vec::new(),
         fee_atomic: spend.fee_atomic,
         reference_topoheight: 0,
+        coin_data: Vec::new(),
     };
     books.put(key::variant(id, 0), &variant);
     let owner = row::Reference { number: id };
@@ -270,7 +295,7 @@ fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> 
 /// The payees with their parts of the fee: the same for each, rounded down, and the units that this
 /// leaves over one by one for the first ones.
 fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Stop> {
-    let count = spend.payees.len() as u64;
+    let count = spend.payees.len().max(1) as u64;
     let (part, left) = (fee_atomic / count, fee_atomic % count);
     let payee = |(paid, position): (&PaidTo, u64)| {
         let part = part + u64::from(position < left);

@@ -10,9 +10,9 @@ use crate::check::{check_address, invalid};
 use crate::command::{Account, Payee, ReservePayout, Settings};
 use crate::draft::Draft;
 use crate::journal::Subject;
-use crate::payouts::open::{check_term, find};
+use crate::payouts::open::{check_term, find, open_ids, set_open_ids};
 use crate::payouts::pause::check_not_paused;
-use crate::payouts::{approval, day, fee_budget};
+use crate::payouts::{approval, day, fee_budget, inputs};
 use crate::settings::is_fee_borne_by_pool;
 use crate::stop::Stop;
 use crate::terms::check_not_held;
@@ -20,7 +20,7 @@ use crate::{Outcome, Rejection, key};
 
 /// Opens a payout.
 ///
-/// Proposing the open payout again is answered like the first time, so that a proposer whose
+/// Proposing an open payout again is answered like the first time, so that a proposer whose
 /// answer was lost may simply repeat itself.
 pub(crate) fn make_reservation(
     books: &mut Draft<'_>,
@@ -29,28 +29,32 @@ pub(crate) fn make_reservation(
 ) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     let mut head = books.get_or_default(&key::payout_head())?;
-    if head.open_id != 0 {
-        return match is_repeated(books, command, head.open_id)? {
-            true => Ok(Outcome::Done),
-            false => Err(Rejection::PayoutOpen(head.open_id).into()),
-        };
+    let mut open = open_ids(&head);
+    if open.contains(&command.payout_id) && is_repeated(books, command)? {
+        return Ok(Outcome::Done);
+    }
+    let open_max = match command.inputs.is_empty() {
+        true => 1,
+        false => books.coin.open_payouts_max as usize,
+    };
+    if open.len() >= open_max {
+        return Err(Rejection::PayoutOpen(head.open_id).into());
     }
     check_not_paused(books)?;
     let id = add(head.last_id, 1, "payout id")?;
-    check_order(command.payout_id, command.payout_id == id, id)?;
-    check_order(
-        command.nonce,
-        command.nonce >= head.nonce_floor,
-        head.nonce_floor,
-    )?;
-    if command.nonce == u64::MAX {
-        return Err(invalid("nonce", "must be below the maximum 64-bit value").into());
-    }
+    check_sequence(command, id, head.nonce_floor)?;
     for payee in &command.payees {
         check_address(books, "address", &payee.address)?;
     }
     let debits = check_payees(settings, &command.payees)?;
-    day::take(&mut head, settings, books.time_ms, debits)?;
+    inputs::bind(books, &mut head, command)?;
+    day::take(
+        &mut head,
+        settings,
+        books.time_ms,
+        debits,
+        books.coin.currency,
+    )?;
     check_fee_budget(books, settings, command)?;
     books.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
     for payee in &command.payees {
@@ -73,24 +77,38 @@ pub(crate) fn make_reservation(
         needs_two_approvals: needs_approval && settings.payout_two_approvals,
         pool_fee_budget_atomic,
         pool_fee_budget_from,
+        inputs: command.inputs.clone(),
+        reserved_height: command.reserved_height,
         ..row::Payout::default()
     };
     books.put(key::payout(id), &payout);
     head.last_id = id;
-    head.open_id = id;
-    head.open_debit_atomic = debits;
-    head.open_fee_budget_atomic = pool_fee_budget_atomic;
+    open.push(id);
+    set_open_ids(&mut head, open);
+    head.open_debit_atomic = add(head.open_debit_atomic, debits, "open debits")?;
+    let budgets_atomic = head.open_fee_budget_atomic;
+    head.open_fee_budget_atomic = add(budgets_atomic, pool_fee_budget_atomic, "fee budgets")?;
+    head.is_round_unfinished = command.continues_round;
     head.last_reserved_ms = books.time_ms;
     books.put(key::payout_head(), &head);
     Ok(Outcome::Done)
 }
 
-fn is_repeated(books: &Draft<'_>, command: &ReservePayout, open: u64) -> Result<bool, Stop> {
-    let payout = find(books, open)?;
-    Ok(command.payout_id == open
+fn is_repeated(books: &Draft<'_>, command: &ReservePayout) -> Result<bool, Stop> {
+    let payout = find(books, command.payout_id)?;
+    Ok(command.inputs == payout.inputs
         && command.nonce == payout.nonce
         && command.payees == payout.payees
         && command.pool_fee_budget_atomic == payout.pool_fee_budget_atomic)
+}
+
+fn check_sequence(command: &ReservePayout, id: u64, nonce_floor: u64) -> Result<(), Stop> {
+    check_order(command.payout_id, command.payout_id == id, id)?;
+    check_order(command.nonce, command.nonce >= nonce_floor, nonce_floor)?;
+    if command.nonce == u64::MAX {
+        return Err(invalid("nonce", "must be below the maximum 64-bit value").into());
+    }
+    Ok(())
 }
 
 fn check_order(given: u64, is_next: bool, expected: u64) -> Result<(), Rejection> {
@@ -158,6 +176,7 @@ fn check_fee_budget(
         return Err(Rejection::PoolFeesTooLow {
             asked_atomic,
             pool_fees_atomic,
+            currency: books.coin.currency,
         }
         .into());
     }
@@ -189,6 +208,7 @@ fn move_to_in_flight(books: &mut Draft<'_>, payee: &Payee) -> Result<(), Stop> {
         return Err(Rejection::InsufficientBalance {
             address,
             debit_atomic,
+            currency: books.coin.currency,
         }
         .into());
     }

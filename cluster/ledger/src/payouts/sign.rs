@@ -11,11 +11,13 @@ use crate::payouts::pause::check_not_paused;
 use crate::record::damaged;
 use crate::stop::Stop;
 use crate::terms::check_not_held;
-use crate::text::xel;
 use crate::{Outcome, key};
 
 /// Largest transaction the chain takes.
 pub const TX_BYTES_MAX: usize = 1_048_576;
+
+/// Room for the key images of the most inputs, and for transaction keys.
+const COIN_DATA_BYTES_MAX: usize = 32_768;
 
 /// Most variants of a payout. Each takes a permanent refusal by the chain to come about, so that
 /// reaching this means that something is wrong which no further variant will cure.
@@ -29,7 +31,12 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
     if command.tx.is_empty() || command.tx.len() > TX_BYTES_MAX {
         return Err(invalid("tx", "must be 1 to 1048576 bytes long").into());
     }
+    if command.coin_data.len() > COIN_DATA_BYTES_MAX {
+        let problem = format!("must be at most {COIN_DATA_BYTES_MAX} bytes long");
+        return Err(invalid("coin_data", problem).into());
+    }
     let variant = row::Variant {
+        coin_data: command.coin_data.clone(),
         tx_hash: command.tx_hash.clone(),
         tx: command.tx.clone(),
         fee_atomic: command.fee_atomic,
@@ -50,7 +57,7 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
     if command.fee_atomic > fee_budget {
         let problem = format!(
             "must not exceed the payout's fee budget of {}",
-            xel(fee_budget)
+            books.coin.currency.amount(fee_budget)
         );
         return Err(invalid("fee_atomic", problem).into());
     }

@@ -8,7 +8,7 @@ use row::payout::End;
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::payouts::day::day_of;
-use crate::payouts::open::split_fee;
+use crate::payouts::open::{open_ids, split_fee};
 use crate::scan::Scan;
 use crate::{StateError, key};
 
@@ -46,10 +46,8 @@ pub(crate) fn check(
         check_payout(scan, payout, &mut sums)?;
     }
     let head = scan.load(key::payout_head())?;
-    let open: Vec<u64> = (head.open_id > 0)
-        .then_some(head.open_id)
-        .into_iter()
-        .collect();
+    let open = open_ids(&head);
+    check_inputs(scan, &head, &payouts);
     let in_flight: u128 = sums.in_flight.values().copied().map(u128::from).sum();
     scan.check_equal(
         "L5",
@@ -96,6 +94,25 @@ pub(crate) fn check(
         scan.check_equal("L5", what, miner.in_flight_atomic, in_flight);
     }
     Ok(())
+}
+
+/// Open payouts share no input, and only abandoned payouts are listed as still executable.
+fn check_inputs(scan: &mut Scan<'_>, head: &row::PayoutHead, payouts: &[row::Payout]) {
+    let mut seen = BTreeSet::new();
+    for payout in payouts.iter().filter(|payout| payout.end.is_none()) {
+        if !payout.inputs.iter().all(|input| seen.insert(input)) {
+            scan.report("L6", format!("open payout {} shares an input", payout.id));
+        }
+    }
+    for id in &head.executable_abandoned_ids {
+        let is_it = |it: &row::Payout| it.id == *id && matches!(it.end, Some(End::Abandoned(_)));
+        if !payouts.iter().any(is_it) {
+            scan.report(
+                "L10",
+                format!("payout {id} is listed as abandoned, but is not"),
+            );
+        }
+    }
 }
 
 /// The pool's part of fees, the daily limit and the abandoned ones.

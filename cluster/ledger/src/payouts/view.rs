@@ -6,6 +6,7 @@ use row::payout::End;
 use crate::command::Payee;
 use crate::key;
 use crate::payouts::day::{day_of, taken_on};
+use crate::payouts::open::open_ids;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, hash};
 
@@ -20,6 +21,8 @@ pub struct Variant {
     pub fee_atomic: u64,
     /// Topoheight of the balance it is proven against.
     pub reference_topoheight: u64,
+    /// Private data of the coin, such as the transaction key. It must not be shown or exported.
+    pub coin_data: Vec<u8>,
 }
 
 /// Where a payout stands.
@@ -76,7 +79,7 @@ pub struct Approval {
 pub struct Payout {
     /// Order of reservation, from 1.
     pub id: u64,
-    /// The chain's account nonce it is bound to.
+    /// The chain's account nonce it is bound to; its ID if it has inputs.
     pub nonce: u64,
     /// Who gets what.
     pub payees: Vec<Payee>,
@@ -96,6 +99,10 @@ pub struct Payout {
     pub approval: Option<Approval>,
     /// What it took from the pool's fees for the network fee; 0 when the payees bear that.
     pub pool_fee_budget_atomic: u64,
+    /// On a chain without nonces, the wallet outputs that it may spend; every variant spends the first.
+    pub inputs: Vec<[u8; 32]>,
+    /// The chain's height when the inputs were chosen.
+    pub reserved_height: u64,
 }
 
 impl Payout {
@@ -116,7 +123,33 @@ impl Payout {
 
 /// Payouts. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// The payout that is reserved or signed.
+    /// The payouts that are reserved or signed, oldest first.
+    pub fn open_payouts(&self) -> Result<Vec<Payout>> {
+        self.listed_payouts(open_ids(&self.payout_head()?))
+    }
+
+    /// The abandoned payouts whose anchor may be unspent. Their payees and inputs are available only to a
+    /// payout with the same anchor.
+    pub fn executable_abandoned_payouts(&self) -> Result<Vec<Payout>> {
+        self.listed_payouts(self.payout_head()?.executable_abandoned_ids)
+    }
+
+    fn listed_payouts(&self, ids: Vec<u64>) -> Result<Vec<Payout>> {
+        let read = |id| self.payout(id)?.ok_or_else(|| damaged("payout head"));
+        ids.into_iter().map(read).collect()
+    }
+
+    /// The ID of the payout that has this transaction as a variant.
+    pub fn payout_id_of(&self, tx_hash: &[u8; 32]) -> Result<Option<u64>> {
+        Ok(self.load(key::variant_owner(tx_hash))?.map(|it| it.number))
+    }
+
+    /// Whether the newest reservation left payees out for lack of room.
+    pub fn is_payout_round_unfinished(&self) -> Result<bool> {
+        Ok(self.payout_head()?.is_round_unfinished)
+    }
+
+    /// The oldest payout that is reserved or signed.
     pub fn open_payout(&self) -> Result<Option<Payout>> {
         match self.payout_head()?.open_id {
             0 => Ok(None),
@@ -229,6 +262,12 @@ impl LedgerView<'_> {
             needs_two_approvals: payout.needs_two_approvals,
             first_approval: payout.first_approval.map(read_approval),
             pool_fee_budget_atomic: payout.pool_fee_budget_atomic,
+            inputs: payout
+                .inputs
+                .iter()
+                .map(|it| hash(it))
+                .collect::<Result<_>>()?,
+            reserved_height: payout.reserved_height,
             variants,
             reserved_at_ms: payout.reserved_at_ms,
         })
@@ -247,6 +286,7 @@ fn read_variant(variant: row::Variant) -> Result<Variant> {
     Ok(Variant {
         tx_hash: hash(&variant.tx_hash)?,
         tx: variant.tx,
+        coin_data: variant.coin_data,
         fee_atomic: variant.fee_atomic,
         reference_topoheight: variant.reference_topoheight,
     })

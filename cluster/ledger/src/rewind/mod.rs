@@ -29,18 +29,10 @@ pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outc
     }
     let by_ms = books.time_ms - now.0;
     books.time_ms = now.0;
-    money::rewind(books, now)?;
-    work::rewind(books, now)?;
-    people::rewind(books, now)?;
-    rewrite(books, key::audits_below(u64::MAX), |audit| {
-        now.cap(&mut audit.time_ms);
-    })?;
+    books.in_each_coin(|draft| rewind_coin(draft, now))?;
+    people::rewind_global(books, now)?;
     rewrite_one(books, key::finalized_version(), |version| {
         now.cap(&mut version.time_ms);
-    })?;
-    rewrite_one(books, key::beginning(), |restore| {
-        now.cap(&mut restore.time_ms);
-        now.cap(&mut restore.kept_until_ms);
     })?;
     books.put(key::rewound(), &row::Reference { number: now.0 });
     audit(
@@ -49,6 +41,20 @@ pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outc
         row::audit::Change::TimeRewound(by_ms),
     )?;
     Ok(Outcome::Done)
+}
+
+fn rewind_coin(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+    money::rewind(books, now)?;
+    work::rewind(books, now)?;
+    people::rewind(books, now)?;
+    rewrite(books, key::audits_below(u64::MAX), |audit| {
+        now.cap(&mut audit.time_ms);
+    })?;
+    rewrite_one(books, key::beginning(), |restore| {
+        now.cap(&mut restore.time_ms);
+        now.cap(&mut restore.kept_until_ms);
+    })?;
+    Ok(())
 }
 
 /// The true time, in milliseconds since the Unix epoch.

@@ -16,10 +16,20 @@ use crate::{key, users};
 /// The length of a step of TOTP.
 const TOTP_STEP_MS: u64 = 30_000;
 
-pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+/// The records that all coins share.
+pub(super) fn rewind_global(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     for user in changed(books, key::users(), |user| account(user, now))? {
         users::store::save(books, &user.after)?;
     }
+    rewrite_one(books, key::invitations(), |stored| {
+        stored.invitations.retain(|it| it.created_at_ms <= now.0);
+    })?;
+    books.delete_all(key::counts_from(now.day() + 1))?;
+    notifications(books, now)
+}
+
+/// The records of the draft's coin.
+pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite(books, key::owners(), |owner| {
         now.cap_day(&mut owner.day);
         for session in &mut owner.sessions {
@@ -36,13 +46,9 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
         cap_delay(&mut referrer.next_payee_from_ms, now);
         cap_delay(&mut referrer.provisional_until_ms, now);
     })?;
-    rewrite_one(books, key::invitations(), |stored| {
-        stored.invitations.retain(|it| it.created_at_ms <= now.0);
-    })?;
     rewrite_one(books, key::approval_watch(), |watch| {
         watch.until_ms = watch.until_ms.min(now.0 + DAY_MS);
     })?;
-    books.delete_all(key::counts_from(now.day() + 1))?;
     let shift = |ban: &mut row::Ban| now.shift(&mut ban.since_ms, &mut ban.until_ms);
     rewrite(books, key::broad_bans(), shift)?;
     for Changed { key, before, after } in changed(books, key::bans_after(None), shift)? {
@@ -50,7 +56,7 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
         books.put_mark(key::ban_end(after.until_ms, &after.miner, &after.worker));
         books.put(key, &after);
     }
-    notifications(books, now)
+    Ok(())
 }
 
 /// Sessions of the future end, because they would last until then.
@@ -131,8 +137,9 @@ fn notifications(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     let shift = |it: &mut row::Report| now.shift(&mut it.raised_at_ms, &mut it.until_ms);
     for Changed { key, before, after } in changed(books, key::all_reports(), shift)? {
         let number = key::number_after_kind(key.as_bytes()).ok_or_else(|| damaged("report"))?;
-        books.delete(key::report_end(before.until_ms, number, &after.key));
-        let end = key::report_end(after.until_ms, number, &after.key);
+        let subject = key::report_subject(after.coin, &after.key);
+        books.delete(key::report_end(before.until_ms, number, &subject));
+        let end = key::report_end(after.until_ms, number, &subject);
         books.put(end, &Reference { number });
         books.put(key, &after);
     }

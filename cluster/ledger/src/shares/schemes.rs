@@ -9,13 +9,14 @@ use std::collections::BTreeMap;
 use raftpool_proto::ledger as row;
 
 use crate::check::invalid;
+use crate::coin::registry::EXPECTED_INCOME_LIMIT_ATOMIC;
 use crate::command::{Account, Scheme, Settings};
 use crate::draft::Draft;
 use crate::incentives::rules::set_aside_bps;
 use crate::names::scheme_name;
 use crate::reserve::RESUME_BLOCKS;
 use crate::settings::{fee_bps, is_offered};
-use crate::shares::score::{EXPECTED_INCOME_MAX_ATOMIC, SCORE_OF_A_BLOCK, Work};
+use crate::shares::score::{SCORE_OF_A_BLOCK, Work};
 use crate::stop::Stop;
 use crate::terms::preferred_scheme;
 use crate::{Rejection, key, network};
@@ -44,8 +45,8 @@ pub fn is_paid_at_once(scheme: Scheme) -> bool {
 /// difficulty cannot solve more than one either.
 pub fn payment(score: u128, income_atomic: u64, fee_bps: u32) -> u128 {
     let score = score.min(SCORE_OF_A_BLOCK);
-    let income_atomic = income_atomic.min(EXPECTED_INCOME_MAX_ATOMIC);
-    // 64, 40 and 14 bits.
+    let income_atomic = income_atomic.min(EXPECTED_INCOME_LIMIT_ATOMIC);
+    // 64, 46 and 14 bits.
     let kept_bps = 10_000_u32.saturating_sub(fee_bps);
     score * u128::from(income_atomic) * u128::from(kept_bps) / 10_000
 }
@@ -144,6 +145,7 @@ impl<'a> Desk<'a> {
         }
         let settings = self.settings;
         let now_ms = books.time_ms;
+        let income_max_atomic = books.coin.expected_income_max_atomic;
         let till = self.till(books)?;
         let reward_atomic = match work.expected_reward_atomic {
             0 => till.row.expected_reward_atomic,
@@ -161,6 +163,7 @@ impl<'a> Desk<'a> {
         if till.row.is_exhausted {
             return Ok(None);
         }
+        let income_atomic = income_atomic.min(income_max_atomic);
         let with_fee = |fee_bps| payment(work.score, income_atomic, fee_bps);
         let payment = with_fee(fee_bps(settings, scheme));
         // What is set aside leaves the reserve too: the whole fee at most, with a fraction of its own.
@@ -255,7 +258,7 @@ mod tests {
     #[test]
     fn no_share_is_worth_more_than_a_block_and_no_batch_leaves_its_type() {
         let most = payment(u128::MAX, u64::MAX, 0);
-        assert_eq!(most, u128::from(EXPECTED_INCOME_MAX_ATOMIC) << 64);
+        assert_eq!(most, u128::from(EXPECTED_INCOME_LIMIT_ATOMIC) << 64);
         assert!(most.checked_mul(65_536).is_some());
     }
 }

@@ -5,16 +5,13 @@
 
 use crate::Rejection;
 use crate::check::{check_names, invalid};
+use crate::coin::CoinParams;
 use crate::command::{Scheme, Share};
 use crate::draft::Draft;
 use crate::stop::Stop;
 
 /// The score of the expected work of one block.
 pub const SCORE_OF_A_BLOCK: u128 = 1 << 64;
-
-/// Most that a block can be expected to pay its miner: far above the largest reward there ever was
-/// (1.46 XEL at 15 s), and far below where a batch could leave its type.
-pub const EXPECTED_INCOME_MAX_ATOMIC: u64 = 1 << 40;
 
 /// Most blocks' worth of work in one share: far above any real one, and far below where the sum
 /// of a largest batch could leave its type.
@@ -40,10 +37,10 @@ pub(crate) struct Work<'a> {
 
 pub(crate) fn check<'a>(books: &Draft<'_>, share: &'a Share) -> Result<Work<'a>, Stop> {
     check_names(books, &share.miner, &share.worker)?;
-    Ok(work_of(share)?)
+    Ok(work_of(share, &books.coin)?)
 }
 
-fn work_of(share: &Share) -> Result<Work<'_>, Rejection> {
+fn work_of<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejection> {
     let named = |field, scheme| Scheme::try_from(scheme).map_err(|_| invalid(field, "is unknown"));
     let scheme = named("scheme", share.scheme)?;
     let listener_scheme = named("listener_scheme", share.listener_scheme)?;
@@ -58,8 +55,9 @@ fn work_of(share: &Share) -> Result<Work<'_>, Rejection> {
             "must be at most 2^32 times the network difficulty",
         ));
     }
-    if share.expected_reward_atomic > EXPECTED_INCOME_MAX_ATOMIC {
-        let problem = "must be at most 2^40, which is far above any block reward";
+    if share.expected_reward_atomic > coin.expected_income_max_atomic {
+        let most = coin.currency.amount(coin.expected_income_max_atomic);
+        let problem = format!("must be at most {most}, which is far above any block reward");
         return Err(invalid("expected_reward_atomic", problem));
     }
     Ok(Work {

@@ -19,7 +19,6 @@ use crate::audits::audit;
 use crate::check::{check_hash, check_reason, hex, invalid};
 use crate::command::{AcknowledgeBlock, ReportBlock};
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::record::{damaged, each};
 use crate::state::Direction;
 use crate::stop::Stop;
@@ -31,7 +30,7 @@ pub const STRAY_BLOCKS_MAX: u64 = 1_000;
 
 pub(crate) fn report(books: &mut Draft<'_>, command: &ReportBlock) -> Result<Outcome, Stop> {
     check_hash("hash", &command.hash)?;
-    if !(1..=MAX_SUPPLY_ATOMIC).contains(&command.amount_atomic) {
+    if !(1..=books.coin.supply_max_atomic).contains(&command.amount_atomic) {
         let problem = "must be above 0 and at most the maximum supply";
         return Err(invalid("amount_atomic", problem).into());
     }

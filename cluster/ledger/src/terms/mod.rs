@@ -10,15 +10,14 @@ use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
+use crate::coin::CoinParams;
 use crate::command::{HoldAddress, NoticeKind, Scheme, SetMinerPreferences, Settings};
 use crate::draft::Draft;
-use crate::invariant::MAX_SUPPLY_ATOMIC;
 use crate::miners::payable_from;
 use crate::names::scheme_name;
 use crate::notices::events::{about, announce};
 use crate::settings::is_offered;
 use crate::stop::Stop;
-use crate::text::xel;
 use crate::{Outcome, Rejection, key};
 
 /// Sets a miner's preferences, the whole set.
@@ -30,7 +29,7 @@ pub(crate) fn prefer(
     let miner = &command.miner;
     check_reason(&command.reason)?;
     check_known(books, miner)?;
-    check_threshold(settings, command.payout_threshold_atomic)?;
+    check_threshold(settings, &books.coin, command.payout_threshold_atomic)?;
     check_scheme(settings, command.scheme)?;
     let threshold_atomic = command.payout_threshold_atomic;
     let before = books.get_or_default(&key::preferences(miner))?;
@@ -154,15 +153,19 @@ pub(crate) fn check_known(books: &Draft<'_>, miner: &str) -> Result<(), Stop> {
     }
 }
 
-fn check_threshold(settings: &Settings, threshold_atomic: u64) -> Result<(), Rejection> {
+fn check_threshold(
+    settings: &Settings,
+    coin: &CoinParams,
+    threshold_atomic: u64,
+) -> Result<(), Rejection> {
     let least = settings.payout_threshold_atomic;
-    if threshold_atomic == 0 || (least..=MAX_SUPPLY_ATOMIC).contains(&threshold_atomic) {
+    if threshold_atomic == 0 || (least..=coin.supply_max_atomic).contains(&threshold_atomic) {
         return Ok(());
     }
     let problem = format!(
         "must be between the pool's minimum payout of {} and {}, or 0 to use the pool's minimum",
-        xel(least),
-        xel(MAX_SUPPLY_ATOMIC)
+        coin.currency.amount(least),
+        coin.currency.amount(coin.supply_max_atomic)
     );
     Err(invalid("payout_threshold_atomic", problem))
 }
@@ -195,7 +198,9 @@ mod tests {
 
     fn preferred(state: &Overlay<'_>) -> Option<Scheme> {
         let entry = EntryContext { index: 99, term: 1 };
-        let books = Draft::new(state, entry, 0, "test");
+        let Ok(books) = Draft::new(state, entry, 0, "test") else {
+            panic!("the default coin is missing");
+        };
         let settings = books.get_or_default(&key::settings()).unwrap();
         preferred_scheme(&books, &settings, "a").unwrap()
     }

@@ -1,11 +1,14 @@
 //! Addresses of a user. Anybody may follow one, because what that shows is public; one user owns it,
 //! the last who has signed for it.
+//!
+//! An address belongs to one coin, so the indexes of followers and owners are global.
 
 use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
-use super::check::{check_count, check_label};
+use super::check::{check_count, check_label, require};
 use super::policy::{self, Subject};
 use super::{credentials, securing, store};
+use crate::coin::CoinId;
 use crate::command::{
     AddressProof, ChangeByOwner, CloseOwnerSession, CredentialKind, FollowAddress, SecurityEvent,
 };
@@ -27,6 +30,29 @@ pub fn followed<'u>(user: &'u User, miner: &str) -> Option<&'u FollowedAddress> 
     user.addresses.iter().find(|each| each.miner == miner)
 }
 
+/// The addresses of one coin that a user follows.
+pub fn addresses_in(user: &User, coin: CoinId) -> impl Iterator<Item = &FollowedAddress> {
+    let addresses = user.addresses.iter();
+    addresses.filter(move |each| each.coin == coin.field())
+}
+
+pub(crate) fn follows_in(user: &User, coin: CoinId, miner: &str) -> bool {
+    addresses_in(user, coin).any(|each| each.miner == miner)
+}
+
+/// The coin of a followed address; for any other address, that of the command.
+pub(crate) fn coin_of(books: &Draft<'_>, user: &User, miner: &str) -> CoinId {
+    followed(user, miner).map_or(books.coin.id, |address| CoinId::new(address.coin))
+}
+
+/// Rejects an address that users follow in another coin, so that a proof or an ownership in one coin
+/// never counts in another.
+pub(crate) fn check_coin(books: &Draft<'_>, miner: &str) -> Result<(), Stop> {
+    let follower = books.view().users_in(key::followers(miner), 1)?.pop();
+    let is_of_coin = follower.is_none_or(|user| follows_in(&user, books.coin.id, miner));
+    Ok(require(is_of_coin, "miner", "belongs to another coin")?)
+}
+
 pub(crate) fn owns(user: &User, miner: &str) -> bool {
     followed(user, miner).is_some_and(|address| address.is_owned)
 }
@@ -44,28 +70,32 @@ pub(super) fn follow(
 ) -> Result<(), Stop> {
     let FollowAddress { miner, label } = command;
     check_label("label", label)?;
-    check_known(books, miner)?;
     if followed(user, miner).is_none() {
+        check_known(books, miner)?;
+        check_coin(books, miner)?;
         let what = "accounts that track an address without verified ownership";
         check_count(what, mere_followers(books, miner)? + 1, FOLLOWERS_MAX)?;
     }
-    entry(user, miner, books.time_ms)?.label.clone_from(label);
+    entry(books, user, miner)?.label.clone_from(label);
     Ok(())
 }
 
 pub(super) fn unfollow(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
     check_followed(user, miner)?;
     if owns(user, miner) {
+        let coin = coin_of(books, user, miner);
         securing::forget_expired(user, books.time_ms);
         if securing::check_wallet(user, miner, books.time_ms).is_ok()
             && !user.former_addresses.iter().any(|it| it.miner == miner)
             && let Some(until_ms) = Subject::Ownership.effective_at_ms(books, user)?
         {
-            let miner = miner.to_owned();
-            user.former_addresses
-                .push(FormerAddress { miner, until_ms });
+            user.former_addresses.push(FormerAddress {
+                miner: miner.to_owned(),
+                until_ms,
+                coin: coin.field(),
+            });
         }
-        let fact = policy::fact_of(SecurityEvent::OwnershipGivenUp, miner, None);
+        let fact = policy::fact_of(SecurityEvent::OwnershipGivenUp, coin, miner, None);
         policy::report(books, user, fact)?;
     }
     remove(books, user, miner)
@@ -73,8 +103,9 @@ pub(super) fn unfollow(books: &mut Draft<'_>, user: &mut User, miner: &str) -> R
 
 /// Removes an address with everything of the user that names it.
 pub(super) fn remove(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+    let coin = coin_of(books, user, miner);
     user.addresses.retain(|each| each.miner != miner);
-    payees::forget_address(books, user, miner)?;
+    books.in_coin(coin, |draft| payees::forget_address(draft, user, miner))?;
     groups::forget_address(books, user, miner)?;
     rules::forget(books, user.id, |rule| rule.miner == miner)
 }
@@ -94,13 +125,18 @@ pub(super) fn own(
     let needs_no_place = followed(user, miner).is_some();
     disown(books, miner, SecurityEvent::OwnershipLost, needs_no_place)?;
     let effective_at_ms = Subject::Ownership.effective_at_ms(books, user)?;
-    let address = entry(user, miner, books.time_ms)?;
+    let address = entry(books, user, miner)?;
     address.is_owned = true;
     address.pending = effective_at_ms.map(|until_ms| Pending {
         until_ms,
         session_id,
     });
-    let fact = policy::fact_of(SecurityEvent::OwnershipGained, miner, effective_at_ms);
+    let fact = policy::fact_of(
+        SecurityEvent::OwnershipGained,
+        books.coin.id,
+        miner,
+        effective_at_ms,
+    );
     policy::report(books, user, fact)
 }
 
@@ -115,10 +151,11 @@ pub(crate) fn disown(
     let Some(mut former) = books.view().owning_user(miner)? else {
         return Ok(());
     };
-    outbox::tell(books, &former, policy::fact_of(event, miner, None))?;
+    let fact = policy::fact_of(event, books.coin.id, miner, None);
+    outbox::tell(books, &former, fact)?;
     former.former_addresses.retain(|it| it.miner != miner);
     if needs_no_place || mere_followers(books, miner)? < FOLLOWERS_MAX {
-        let address = entry(&mut former, miner, books.time_ms)?;
+        let address = entry(books, &mut former, miner)?;
         (address.is_owned, address.pending) = (false, None);
     } else {
         remove(books, &mut former, miner)?;
@@ -134,13 +171,14 @@ pub(super) fn restore(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Re
         };
         remove(books, user, &newest.miner)?;
     }
-    let address = entry(user, miner, books.time_ms)?;
+    let address = entry(books, user, miner)?;
     (address.is_owned, address.pending) = (true, None);
     Ok(())
 }
 
 /// Refuses unless the owner's session is open, and closes it.
 pub(super) fn use_proof(books: &mut Draft<'_>, proof: &AddressProof) -> Result<(), Stop> {
+    check_coin(books, &proof.miner)?;
     let close = CloseOwnerSession {
         miner: proof.miner.clone(),
         session_hash: proof.owner_session_hash.clone(),
@@ -179,9 +217,9 @@ fn mere_followers(books: &Draft<'_>, miner: &str) -> Result<usize, Stop> {
 
 /// The address among those of the user, added when it is not.
 fn entry<'u>(
+    books: &Draft<'_>,
     user: &'u mut User,
     miner: &str,
-    now_ms: u64,
 ) -> Result<&'u mut FollowedAddress, Stop> {
     let addresses = &mut user.addresses;
     let place = addresses.iter().position(|each| each.miner == miner);
@@ -190,7 +228,8 @@ fn entry<'u>(
         check_count("addresses per account", place + 1, ADDRESSES_MAX)?;
         addresses.push(FollowedAddress {
             miner: miner.to_owned(),
-            since_ms: now_ms,
+            since_ms: books.time_ms,
+            coin: books.coin.id.field(),
             ..FollowedAddress::default()
         });
     }

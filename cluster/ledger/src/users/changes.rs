@@ -132,10 +132,7 @@ fn carry_out(
         Change::FollowAddress(follow) => addresses::follow(books, user, follow)?,
         Change::UnfollowAddress(miner) => addresses::unfollow(books, user, miner)?,
         Change::OwnAddress(proof) => addresses::own(books, user, proof, bearer)?,
-        Change::SetReferrer(set) => {
-            addresses::check_followed(user, &set.payee)?;
-            payees::set(books, user, set, bearer)?;
-        }
+        Change::SetReferrer(set) => payees::set(books, user, set, bearer)?,
         Change::MakeGroup(group) => groups::make(books, user, group)?,
         Change::ChangeGroup(group) => groups::change(books, user, group)?,
         Change::DeleteGroup(id) => groups::delete(books, user, *id)?,

@@ -5,6 +5,7 @@ use raftpool_proto::ledger::User;
 use super::check::{check_id, check_label, check_name, check_sealed, check_total};
 use super::{credentials, secrets, securing, store};
 use crate::check::check_hash;
+use crate::coin::CoinId;
 use crate::command::{RegisterUser, Registration, Role, Settings, UserState};
 use crate::draft::Draft;
 use crate::incentives::referrals;
@@ -97,7 +98,7 @@ pub(crate) fn new(
 pub(crate) fn delete(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
     store::replace(books, user.id, None)?;
     groups::forget_user(books, user)?;
-    referrals::forget_user(books, user.id)?;
+    books.in_each_coin(|draft| referrals::forget_user(draft, user.id))?;
     notices::forget_user(books, user.id)
 }
 
@@ -149,8 +150,9 @@ fn idle_at_ms(books: &Draft<'_>, user: &User) -> Result<u64, Stop> {
     }
     let mut newest_ms = user.active_at_ms;
     for address in &user.addresses {
-        let miner = books.get_or_default(&key::miner(&address.miner))?;
-        newest_ms = newest_ms.max(miner.last_share_ms);
+        let (coin, key) = (CoinId::new(address.coin), key::miner(&address.miner));
+        let miner = books.view().in_coin(coin, |view| view.load(key))?;
+        newest_ms = newest_ms.max(miner.unwrap_or_default().last_share_ms);
     }
     Ok(newest_ms.saturating_add(IDLE_MS))
 }

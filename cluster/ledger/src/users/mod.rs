@@ -20,7 +20,7 @@ pub(crate) mod store;
 pub(crate) mod verify;
 mod view;
 
-pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, followed};
+pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, addresses_in, followed};
 pub use changes::by_user;
 pub(crate) use changes::{change, needs_version_6};
 pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, user_name};

@@ -5,7 +5,8 @@
 
 use raftpool_proto::ledger::{ContactState, Pending, User};
 
-use super::addresses::owns;
+use super::addresses::{coin_of, owns};
+use crate::coin::CoinId;
 use crate::command::by_user::Change;
 use crate::command::{ChangeByOwner, Fact, NoticeKind, SecurityEvent};
 use crate::draft::Draft;
@@ -80,7 +81,9 @@ impl Subject {
             Change::OwnAddress(_) => Self::Ownership,
             Change::UnfollowAddress(miner) if owns(user, miner) => Self::Ownership,
             Change::UnfollowAddress(miner) if has_security(books)? => {
-                let referrer = books.view().referrer(user.id)?.unwrap_or_default();
+                let coin = coin_of(books, user, miner);
+                let referrer = books.view().in_coin(coin, |view| view.referrer(user.id))?;
+                let referrer = referrer.unwrap_or_default();
                 let is_payee = [referrer.payee, referrer.next_payee].contains(miner);
                 return Ok(is_payee.then_some(Self::Payee));
             }
@@ -145,9 +148,15 @@ pub(crate) fn fact(event: SecurityEvent) -> Fact {
 }
 
 /// The same about an address.
-pub(crate) fn fact_of(event: SecurityEvent, miner: &str, effective_at_ms: Option<u64>) -> Fact {
+pub(crate) fn fact_of(
+    event: SecurityEvent,
+    coin: CoinId,
+    miner: &str,
+    effective_at_ms: Option<u64>,
+) -> Fact {
     Fact {
         miner: miner.to_owned(),
+        coin: coin.field(),
         effective_at_ms: effective_at_ms.unwrap_or(0),
         ..fact(event)
     }

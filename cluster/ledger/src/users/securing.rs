@@ -8,6 +8,7 @@ use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 use super::policy::{self, Subject, pending_until_ms};
 use super::view::VERSIONS_OF_A_GENERATION;
 use super::{addresses, secrets};
+use crate::coin::CoinId;
 use crate::command::SecurityEvent;
 use crate::draft::Draft;
 use crate::incentives::payees;
@@ -85,10 +86,12 @@ pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> R
     restore_factors(user, books.time_ms);
     cancel_pending(books, user, None)?;
     contacts::restore_removed(books, user.id)?;
-    for FormerAddress { miner, .. } in std::mem::take(&mut user.former_addresses) {
+    for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
         let owner = books.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
-            addresses::restore(books, user, &miner)?;
+            books.in_coin(CoinId::new(coin), |draft| {
+                addresses::restore(draft, user, &miner)
+            })?;
         }
     }
     user.credentials.clear();
@@ -117,7 +120,10 @@ pub(super) fn cancel_pending(
             && pending.map(|it| it.session_id) != kept_session
     };
     let mut has_any = contacts::cancel(books, user.id, is_cancelled)?;
-    has_any |= payees::cancel(books, user.id, kept_session)?;
+    books.in_each_coin(|draft| {
+        has_any |= payees::cancel(draft, user.id, kept_session)?;
+        Ok(())
+    })?;
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {

@@ -17,14 +17,6 @@ pub fn story(first_index: u64) -> Vec<Body> {
             allows_debt: from == Account::Mature,
         })
     };
-    let pause = |paused| {
-        Body::PausePayouts(PausePayouts {
-            paused,
-            until_reconciled: paused,
-            reason: reason(),
-            ..PausePayouts::default()
-        })
-    };
     let spend = ExecutedSpend {
         nonce: 900,
         tx_hash: vec![90; 32],
@@ -35,6 +27,7 @@ pub fn story(first_index: u64) -> Vec<Body> {
             address: "z".into(),
             amount_atomic: 690,
         }],
+        ..ExecutedSpend::default()
     };
     let reconcile = ReconcilePayouts {
         spend: Some(spend),
@@ -76,4 +69,13 @@ pub fn story(first_index: u64) -> Vec<Body> {
         settle_block([92; 32], 1_000, 800),
         adjust(Account::Mature, Account::Reserve, 400),
     ]
+}
+
+fn pause(paused: bool) -> Body {
+    Body::PausePayouts(PausePayouts {
+        paused,
+        until_reconciled: paused,
+        reason: "golden".to_owned(),
+        ..PausePayouts::default()
+    })
 }

@@ -3,8 +3,9 @@
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::{
-    change_settings, credit_shares, distribute_block, make_token, move_funds, record_block,
-    require_token, revoke_token, sample_settings, sample_share, settle_block,
+    add_coin, change_settings, credit_shares, distribute_block, make_token, move_funds,
+    record_block, require_token, revoke_token, sample_coin, sample_coin_settings, sample_settings,
+    sample_share, settle_block,
 };
 
 /// All of them.
@@ -50,6 +51,12 @@ pub fn story() -> Vec<Body> {
     story.extend(operator_bans());
     story.extend(super::pool_fees::story());
     story.extend(super::branding::story());
+    story.push(Body::FinalizeVersion(FinalizeVersion {
+        version: 9,
+        reason: reason(),
+        term: 1,
+    }));
+    story.push(add_coin(sample_coin(), sample_coin_settings()));
     story
 }
 
@@ -227,6 +234,7 @@ fn sign(payout_id: u64, byte: u8) -> Body {
         fee_atomic: 7,
         reference_topoheight: 9,
         term: 1,
+        coin_data: Vec::new(),
     })
 }
 
@@ -294,6 +302,7 @@ fn payouts_by_hand() -> Vec<Body> {
             }],
             pool_fee_budget_atomic: 30,
             term: 1,
+            ..ReservePayout::default()
         }),
     ]
 }
@@ -452,6 +461,7 @@ fn reconciled() -> Vec<Body> {
                     address: "a".into(),
                     amount_atomic: 790,
                 }],
+                ..ExecutedSpend::default()
             }),
             is_complete: true,
             stable_height: 0,

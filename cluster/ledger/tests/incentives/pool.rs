@@ -89,6 +89,7 @@ impl Books {
             now_ms: day * DAY_MS,
             author: "test".into(),
             index: 0,
+            coin: raftpool_ledger::coin::CoinId::DEFAULT,
         };
         books.done(set(None));
         books.done(finalize_version(1));

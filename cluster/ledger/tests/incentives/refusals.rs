@@ -1,5 +1,6 @@
 //! What is refused, each beside the nearest thing that is not.
 
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
 use raftpool_ledger::version_needed;
 
@@ -231,6 +232,7 @@ fn an_operator_cannot_take_what_is_set_aside_nor_a_pot_that_is_announced() {
     let lack = Rejection::InsufficientFunds {
         account: "bonus",
         held_atomic: 96,
+        currency: CoinParams::DEFAULT.currency,
     };
     books.refused(move_funds(Account::Bonus, Account::Reserve, 99), lack);
     books.invalid(move_one(Account::Reserve, Account::Bonus), "from");

@@ -89,6 +89,7 @@ impl PayoutStep {
                     .map(|payee| resolve_payee(view, payee, is_borne_by_pool))
                     .collect(),
                 term,
+                ..ReservePayout::default()
             }),
             Verb::Sign => Body::SignPayout(SignPayout {
                 payout_id,
@@ -97,6 +98,7 @@ impl PayoutStep {
                 fee_atomic: self.fee_atomic,
                 reference_topoheight: 1,
                 term,
+                coin_data: Vec::new(),
             }),
             Verb::Confirm => Body::ConfirmPayout(ConfirmPayout {
                 payout_id,
@@ -167,6 +169,7 @@ impl PayoutStep {
             block_hash: vec![7; 32],
             topoheight: 1,
             payees: payees.iter().map(paid_to).collect(),
+            ..ExecutedSpend::default()
         };
         Body::ReconcilePayouts(ReconcilePayouts {
             spend: (!payees.is_empty()).then_some(spend),

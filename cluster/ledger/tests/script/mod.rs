@@ -256,6 +256,7 @@ impl World {
                     .collect::<Result<_>>()?,
                 term,
                 pool_fee_budget_atomic: words.number("budget", 0)?,
+                ..ReservePayout::default()
             }),
             "sign" => Body::SignPayout(SignPayout {
                 payout_id,
@@ -264,6 +265,7 @@ impl World {
                 fee_atomic: words.number("fee", 0)?,
                 reference_topoheight: 1,
                 term,
+                coin_data: Vec::new(),
             }),
             "confirm" => Body::ConfirmPayout(ConfirmPayout {
                 payout_id,

@@ -44,6 +44,7 @@ fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
                     block_hash: super::hash("executor"),
                     topoheight: words.number("topoheight", 1)?,
                     payees: paid_to(words)?,
+                    ..ExecutedSpend::default()
                 }),
                 Err(_) => None,
             },

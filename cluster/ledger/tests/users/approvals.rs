@@ -166,6 +166,7 @@ fn a_new_pool_requires_a_second_factor_for_everything_but_a_pause() {
         now_ms: DAY_MS,
         author: "ann".into(),
         index: 0,
+        coin: raftpool_ledger::coin::CoinId::DEFAULT,
     };
     books.done(finalize_version(1));
     books.done(change_settings(sample_settings()));

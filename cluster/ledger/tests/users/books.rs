@@ -9,6 +9,7 @@ pub use raftpool_ledger::testing::*;
 pub use raftpool_ledger::view::{ContactState, Notice, NoticeState};
 pub use raftpool_ledger::{Outcome, Rejection};
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::{LedgerView, User};
@@ -24,6 +25,8 @@ pub struct Books {
     pub now_ms: u64,
     pub author: String,
     pub index: u64,
+    /// The coin that commands name.
+    pub coin: CoinId,
 }
 
 impl Books {
@@ -34,6 +37,7 @@ impl Books {
             now_ms: DAY_MS,
             author: "test".into(),
             index: 0,
+            coin: CoinId::DEFAULT,
         };
         books.done(change_settings(sample_settings()));
         books.work("a", &["w"]);
@@ -148,12 +152,11 @@ impl Books {
             term: 1,
         };
         let mut overlay = Overlay::new(&self.state);
-        let outcome = apply(
-            &mut overlay,
-            entry,
-            &compose(&self.author, self.now_ms, body),
-        )
-        .unwrap();
+        let command = Command {
+            coin: self.coin.field(),
+            ..compose(&self.author, self.now_ms, body)
+        };
+        let outcome = apply(&mut overlay, entry, &command).unwrap();
         let changes = overlay.into_changes();
         self.state.commit(changes);
         outcome
@@ -284,6 +287,7 @@ impl Books {
             payees: vec![payee],
             term: 1,
             pool_fee_budget_atomic: 0,
+            ..ReservePayout::default()
         }));
     }
 
@@ -375,6 +379,7 @@ pub fn sign_payout(payout_id: u64) -> Body {
         fee_atomic: 10,
         reference_topoheight: 1,
         term: 1,
+        coin_data: Vec::new(),
     })
 }
 

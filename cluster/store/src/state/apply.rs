@@ -2,6 +2,7 @@
 
 use openraft::EntryPayload;
 use prost::Message;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::{Changes, Overlay};
 use raftpool_ledger::view::LedgerView;
@@ -107,8 +108,9 @@ fn apply_one(
                 entry.log_id.committed_leader_id().term,
             );
             let context = EntryContext { index, term };
+            let coin = CoinId::new(proposal.command().coin);
             let batch = match &proposal.command().body {
-                Some(Body::CreditShares(credit)) => credit.batch,
+                Some(Body::CreditShares(credit)) => credit.batch.map(|batch| (coin, batch)),
                 _ => None,
             };
             let outcome = raftpool_ledger::apply(overlay, context, proposal.command())

@@ -9,6 +9,7 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Changes, Direction, Visit};
 use raftpool_ledger::{StateError, StateRead};
 
@@ -99,6 +100,10 @@ pub(super) struct Cached<'a> {
 }
 
 impl StateRead for Cached<'_> {
+    fn coin(&self) -> CoinId {
+        CoinId::DEFAULT
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         let value = self.cache.borrow_mut().get(key, self.database)?;
         Ok(value.map(Cow::Owned))

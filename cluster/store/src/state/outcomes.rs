@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 
 use parking_lot::Mutex;
 use raftpool_ledger::Outcome;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::BatchId;
 
 /// Newest outcomes kept: several times as many as proposals may be under way.
@@ -26,8 +27,8 @@ const REFUSAL_BYTES: usize = 192;
 pub(super) struct Applied {
     pub(super) index: u64,
     pub(super) term: u64,
-    /// Which batch of shares it was, if it was one.
-    pub(super) batch: Option<BatchId>,
+    /// Which batch of shares it was, if it was one. Each coin numbers its batches independently.
+    pub(super) batch: Option<(CoinId, BatchId)>,
     pub(super) outcome: Outcome,
 }
 
@@ -107,12 +108,13 @@ mod tests {
         }
     }
 
-    fn batch(sequence: u64) -> BatchId {
-        BatchId {
+    fn batch(sequence: u64) -> (CoinId, BatchId) {
+        let id = BatchId {
             node_id: 1,
             epoch: 1,
             sequence,
-        }
+        };
+        (CoinId::DEFAULT, id)
     }
 
     fn credited(outcomes: &Outcomes, index: u64, term: u64) -> Option<u32> {

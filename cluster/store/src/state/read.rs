@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::Direction;
 use raftpool_ledger::{Outcome, StateError, StateRead};
 use rocksdb::{ColumnFamily, IteratorMode, ReadOptions, Snapshot};
@@ -98,6 +99,10 @@ impl<'a> StateView<'a> {
 }
 
 impl StateRead for StateView<'_> {
+    fn coin(&self) -> CoinId {
+        CoinId::DEFAULT
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         let value = self.snapshot.get_cf(self.ledger, key);
         Ok(value.map_err(unread_ledger)?.map(Cow::Owned))

@@ -2,44 +2,51 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
+import { useCoins } from "@/api/coins";
 import { useLinks } from "@/api/links";
 import { serviceQuery } from "@/api/service";
 import { checkAddress } from "@/lib/address";
-import { addresses } from "@/lib/messages";
+import { adapter, samePageIn } from "@/lib/coin";
+import { useForeignAddress } from "@/lib/foreign-address";
 import { entry } from "@/lib/messages/account";
 import { trimmed } from "@/lib/typed";
 import { TextField } from "@/ui/field";
+import { ForeignAddressLink } from "@/ui/pool/foreign-address";
 
 /** A field for an address. `take` gives the address, or says in the field why it is none. */
 export function useAddressField(label: string, hint: string, initial = "") {
   const { prefix } = useLinks();
   const [typed, setTyped] = useState(initial);
   const [problem, setProblem] = useState<string | null>(null);
+  const foreign = useForeignAddress(typed, useCoins());
   return {
     isEmpty: trimmed(typed) === "",
     clear: () => setTyped(""),
     take: (): string | null => {
       const check = checkAddress(typed, prefix);
       if (check.ok) return check.address;
-      setProblem(addresses.problems[check.problem]);
+      setProblem(check.problem);
       return null;
     },
     element: (
-      <TextField
-        label={label}
-        hint={hint}
-        error={problem}
-        value={typed}
-        onChange={(event) => {
-          setTyped(event.target.value);
-          setProblem(null);
-        }}
-        placeholder={addresses.placeholder(prefix ?? "xel")}
-        spellCheck={false}
-        autoComplete="off"
-        autoCapitalize="none"
-        className="font-mono text-sm"
-      />
+      <>
+        <TextField
+          label={label}
+          hint={hint}
+          error={problem}
+          value={typed}
+          onChange={(event) => {
+            setTyped(event.target.value);
+            setProblem(null);
+          }}
+          placeholder={adapter.placeholder(prefix)}
+          spellCheck={false}
+          autoComplete="off"
+          autoCapitalize="none"
+          className="font-mono text-sm"
+        />
+        {foreign && <ForeignAddressLink coin={foreign.coin} href={samePageIn(foreign.coin.name)} />}
+      </>
     ),
   };
 }

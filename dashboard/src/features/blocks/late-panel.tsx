@@ -6,11 +6,11 @@ import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
 
 /** What became of blocks by how late they were, since the pool pays for late work in full. */
-export function LatePanel() {
+export function LatePanel({ note }: { note: string }) {
   const query = useQuery(latenessQuery);
   const { columns } = blocks.late;
   return (
-    <Panel title={blocks.late.title} note={blocks.late.intro} flush>
+    <Panel title={blocks.late.title} note={note} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={2} />}>
         {({ items }) => (
           <table className="table">

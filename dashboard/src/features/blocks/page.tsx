@@ -2,6 +2,7 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import { useLinks } from "@/api/links";
 import { type BlockFilter, blocksQuery, poolQuery } from "@/api/queries";
+import { adapter } from "@/lib/coin";
 import { expectedBlockTime } from "@/lib/earnings";
 import { blocks } from "@/lib/messages";
 import { formatPercent, toNumber } from "@/lib/number";
@@ -45,7 +46,7 @@ export default function BlocksPage() {
         <BlockList filter={state} />
       </Panel>
       {/* Below a list of unknown length nothing is drawn before it, or it would move. */}
-      {!list.isPending && <LatePanel />}
+      {!list.isPending && adapter.words.late && <LatePanel note={adapter.words.late.blocks} />}
     </div>
   );
 }

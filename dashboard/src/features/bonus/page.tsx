@@ -6,16 +6,16 @@ import {
   incentivesQuery,
   type PastBonus,
 } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { describeBonus } from "@/lib/bonus";
-import { units } from "@/lib/messages";
+import { coin } from "@/lib/coin";
 import { bonus as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatScaled } from "@/lib/number";
 import { formatDays, formatDuration } from "@/lib/time";
 import { PeriodLink } from "@/ui/incentives/bonus-link";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
-import { Xel } from "@/ui/pool/xel";
+import { Amount } from "@/ui/pool/amount";
 import { type ColumnOf, PagedRows } from "@/ui/rows";
 import { Stat } from "@/ui/stat";
 import { useNow } from "@/ui/when";
@@ -26,8 +26,8 @@ const route = getRouteApi("/bonus");
 const COLUMNS: ColumnOf<PastBonus>[] = [
   { name: words.period, cell: (bonus) => <PeriodLink bonus={bonus} /> },
   { name: words.addresses, isNumber: true, cell: (bonus) => formatCount(bonus.addresses) },
-  { name: words.pot, isNumber: true, cell: (bonus) => <Xel atomic={bonus.pot_atomic} /> },
-  { name: words.paid, isNumber: true, cell: (bonus) => <Xel atomic={bonus.paid_atomic} /> },
+  { name: words.pot, isNumber: true, cell: (bonus) => <Amount atomic={bonus.pot_atomic} /> },
+  { name: words.paid, isNumber: true, cell: (bonus) => <Amount atomic={bonus.paid_atomic} /> },
 ];
 
 /** The coming bonus and the past ones, or the computation of one of them. */
@@ -75,8 +75,8 @@ function Coming({ rules, first_day, last_day, ends_at_ms, pot_atomic, mark_work 
         <Stat
           size="lg"
           label={words.pot}
-          value={formatXel(pot_atomic, { digits: 4 })}
-          unit={units.xel}
+          value={formatAmount(pot_atomic, { digits: 4 })}
+          unit={coin.symbol}
         />
         <Stat size="lg" label={words.left} value={formatDuration(left_ms)} />
         {rules.mark_bps > 0 && (

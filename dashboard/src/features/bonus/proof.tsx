@@ -1,7 +1,7 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { bonusProofQuery, type PastBonus } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { describeBonus } from "@/lib/bonus";
 import { tiers, bonus as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatExactly } from "@/lib/number";
@@ -12,7 +12,7 @@ import { LoadMore } from "@/ui/load-more";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
 import { AddressLink } from "@/ui/pool/address";
-import { Xel } from "@/ui/pool/xel";
+import { Amount } from "@/ui/pool/amount";
 import { Rows } from "@/ui/rows";
 
 /** The bonus whose period ended on a day, so that anybody can compute it again. */
@@ -68,9 +68,9 @@ function Totals(bonus: PastBonus) {
     [words.markWork(formatBasisPoints(rules.mark_bps))]: hashes(bonus.mark_work),
     [words.sharedWork]: hashes(bonus.shared_work),
     [words.addresses]: formatCount(bonus.addresses),
-    [words.pot]: <Xel atomic={pot_atomic} />,
-    [words.paid]: <Xel atomic={paid_atomic} />,
-    [words.rest]: <Xel atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
+    [words.pot]: <Amount atomic={pot_atomic} />,
+    [words.paid]: <Amount atomic={paid_atomic} />,
+    [words.rest]: <Amount atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
   };
   return (
     <Panel title={formatDays(bonus.first_day, bonus.last_day)} note={describeBonus(rules)}>
@@ -93,6 +93,6 @@ const isTooSmall = ({ pot_atomic, rules }: PastBonus) =>
   BigInt(pot_atomic) < BigInt(rules.pot_min_atomic);
 
 function whyNoParts(bonus: PastBonus): string {
-  if (isTooSmall(bonus)) return words.tooSmall(formatXel(bonus.rules.pot_min_atomic));
+  if (isTooSmall(bonus)) return words.tooSmall(formatAmount(bonus.rules.pot_min_atomic));
   return bonus.addresses === 0 ? words.nobody : words.noneListed;
 }

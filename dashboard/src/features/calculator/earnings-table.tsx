@@ -1,7 +1,8 @@
+import { coin } from "@/lib/coin";
 import type { Earnings } from "@/lib/earnings";
 import { formatPrice, type Price } from "@/lib/fiat";
 import { LOCALE } from "@/lib/locale";
-import { calculator, units } from "@/lib/messages";
+import { calculator } from "@/lib/messages";
 import { formatScaled } from "@/lib/number";
 import { SPAN } from "@/lib/time";
 import { Empty, Panel } from "@/ui/panel";
@@ -9,8 +10,10 @@ import { Profit } from "./profit";
 
 const HOURS = { day: SPAN.DAY, week: 7 * SPAN.DAY, month: 30 * SPAN.DAY };
 
-function xel(value: number): string {
-  const digits = value === 0 ? 0 : value < 0.01 ? 6 : value < 100 ? 3 : value < 10_000 ? 1 : 0;
+function estimate(value: number): string {
+  // A coin with more decimals tends to be earned in smaller fractions.
+  const finest = Math.max(6, coin.decimals - 4);
+  const digits = value === 0 ? 0 : value < 0.01 ? finest : value < 100 ? 3 : value < 10_000 ? 1 : 0;
   return new Intl.NumberFormat(LOCALE, {
     maximumFractionDigits: digits,
     minimumFractionDigits: Math.min(2, digits),
@@ -53,7 +56,8 @@ export function EarningsTable({
             <div>
               <h2 className="eyebrow">{calculator.periods[row.period]}</h2>
               <p className="figure mt-0.5 text-[1.5rem]">
-                {xel(row.mean)} <span className="text-sm font-normal text-muted">{units.xel}</span>
+                {estimate(row.mean)}{" "}
+                <span className="text-sm font-normal text-muted">{coin.symbol}</span>
               </p>
               {price && (
                 <Profit
@@ -64,7 +68,7 @@ export function EarningsTable({
               )}
               {!price && powerCost !== null && (
                 <p className="text-[0.83rem] text-muted">
-                  {columns.power} {xel(costOf(row))}
+                  {columns.power} {estimate(costOf(row))}
                 </p>
               )}
             </div>
@@ -72,9 +76,9 @@ export function EarningsTable({
               <SpreadBar row={row} />
               <p className="mt-2 flex flex-wrap justify-between gap-x-4 text-[0.86rem]">
                 <span>
-                  <span className="text-muted">{columns.spread}</span> {xel(row.low)}
+                  <span className="text-muted">{columns.spread}</span> {estimate(row.low)}
                   {" – "}
-                  {xel(row.high)} {units.xel}
+                  {estimate(row.high)} {coin.symbol}
                 </span>
                 <span className="text-muted">
                   {scheme === "solo" ? calculator.blocksSolo : columns.blocks}:{" "}

@@ -4,7 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { networkQuery } from "@/api/queries";
 import type { Pool } from "@/api/types";
-import { toXel } from "@/lib/amount";
+import { parseAtomic, toCoins } from "@/lib/amount";
 import { type Earnings, earnings } from "@/lib/earnings";
 import { toNumber } from "@/lib/number";
 import { typedNumber } from "@/lib/typed";
@@ -94,9 +94,9 @@ export function exampleRate(poolHashrate: number): { rate: string; unit: string 
   return { rate: String(round / factor), unit };
 }
 
-/** What the next block pays its miner with the fees that blocks have had on average, in XEL. */
+/** What the next block pays its miner with the fees that blocks have had on average, in coins. */
 function useKnownReward(): number | null {
   const { data } = useQuery(networkQuery);
   if (!data?.next_reward_atomic) return null;
-  return toXel(data.next_reward_atomic) + toXel(data.average_fees_atomic);
+  return toCoins(BigInt(data.next_reward_atomic) + (parseAtomic(data.average_fees_atomic) ?? 0n));
 }

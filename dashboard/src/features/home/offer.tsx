@@ -1,6 +1,7 @@
 import type { Pool } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { home, schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { home, schemes } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
 
 /** What miners compare pools by. The columns are fixed, so that nothing moves when values arrive. */
@@ -14,7 +15,10 @@ export function Offer({ settings }: { settings: Pool["settings"] | undefined }) 
       : home.offer.range(formatBasisPoints(lowest), formatBasisPoints(highest));
   const facts = [
     [home.stats.fee, fees.length > 0 && fee()],
-    [home.stats.minimum, settings && `${formatXel(settings.payout_threshold_atomic)} ${units.xel}`],
+    [
+      home.stats.minimum,
+      settings && `${formatAmount(settings.payout_threshold_atomic)} ${coin.symbol}`,
+    ],
     [home.offer.schemes, offered.map(({ name }) => schemes.names[name] ?? name).join(", ")],
   ] as const;
   return (

@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
 import { useBranding } from "@/api/branding";
+import { useCoins } from "@/api/coins";
 import { useIncentives } from "@/api/incentives";
 import { useLinks } from "@/api/links";
 import { poolQuery, recentBlocksQuery } from "@/api/queries";
@@ -27,6 +28,7 @@ const BONUS =
 export default function HomePage() {
   const pool = useQuery(poolQuery);
   const { prefix } = useLinks();
+  const coins = useCoins();
   const { name, headline } = useBranding();
   const announced = useIncentives().incentives?.bonus;
   const bonus = announced && isWorthAdvertising(announced) ? announced : null;
@@ -49,7 +51,7 @@ export default function HomePage() {
             {bonus && <BonusLink bonus={bonus} className={`${BONUS} max-md:hidden`} />}
           </div>
         </div>
-        <AddressSearch prefix={prefix} />
+        <AddressSearch prefix={prefix} coins={coins} />
       </section>
       <div className="grid gap-5 max-sm:gap-4 lg:grid-cols-[1.9fr_1fr]">
         <HashratePanel />

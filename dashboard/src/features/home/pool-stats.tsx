@@ -1,8 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { networkQuery } from "@/api/queries";
 import type { Network, Pool } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { home, schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { home, schemes } from "@/lib/messages";
 import {
   formatBasisPoints,
   formatCount,
@@ -37,8 +38,8 @@ function networkStats(network: Network | undefined): StatValue[] {
     },
     {
       label: stats.reward,
-      value: network && formatXel(network.next_reward_atomic, { digits: 4 }),
-      unit: units.xel,
+      value: network && formatAmount(network.next_reward_atomic, { digits: 4 }),
+      unit: coin.symbol,
       note: stats.rewardNote,
     },
   ];
@@ -70,8 +71,8 @@ function poolStats(pool: Pool | undefined): StatValue[] {
     },
     {
       label: stats.minimum,
-      value: pool && formatXel(settings?.payout_threshold_atomic),
-      unit: units.xel,
+      value: pool && formatAmount(settings?.payout_threshold_atomic),
+      unit: coin.symbol,
       note: settings ? stats.interval(formatDuration(settings.payout_interval_ms)) : "",
     },
   ];

@@ -4,9 +4,10 @@ import { minerIncentivesQuery, useHasIncentives } from "@/api/incentives";
 import { usePrice } from "@/api/price";
 import { minerSeriesQuery } from "@/api/queries";
 import type { Miner } from "@/api/types";
-import { formatXel, toXel } from "@/lib/amount";
+import { formatAmount, toCoins } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
-import { miner, units } from "@/lib/messages";
+import { coin } from "@/lib/coin";
+import { miner } from "@/lib/messages";
 import { formatCount, formatFee, formatPercent, hashrate, relativeError } from "@/lib/number";
 import { isMeasured, rateOnce } from "@/lib/series";
 import { SPAN } from "@/lib/time";
@@ -63,8 +64,8 @@ function useRates(address: string, data: Miner | undefined): StatValue[] {
 function moneyOf(address: string, data: Miner | undefined): StatValue[] {
   const { cards } = miner;
   const funds = fundsOf(data && [data]);
-  const minimum = toXel(data?.payout_threshold_atomic);
-  const part = minimum > 0 ? toXel(data?.balance_atomic) / minimum : null;
+  const minimum = toCoins(data?.payout_threshold_atomic);
+  const part = minimum > 0 ? toCoins(data?.balance_atomic) / minimum : null;
   const progress =
     part === null ? "" : part >= 1 ? cards.due : cards.toMinimum(formatPercent(part));
   const debt = data?.debt_atomic ?? "0";
@@ -73,7 +74,7 @@ function moneyOf(address: string, data: Miner | undefined): StatValue[] {
       ...funds.balance,
       unit: <UnitAndFiat atomic={data?.balance_atomic} />,
       hint: cards.balanceHint,
-      note: debt === "0" ? progress : cards.debt(formatXel(debt)),
+      note: debt === "0" ? progress : cards.debt(formatAmount(debt)),
     },
     {
       ...funds.immature,
@@ -84,14 +85,14 @@ function moneyOf(address: string, data: Miner | undefined): StatValue[] {
     {
       label: cards.now,
       hint: cards.nowHint,
-      value: data && formatXel(data.if_block_now_atomic, { digits: 4 }),
-      unit: units.xel,
+      value: data && formatAmount(data.if_block_now_atomic, { digits: 4 }),
+      unit: coin.symbol,
       note: data ? cards.window(formatPercent(data.window_share, { digits: 1 })) : "",
     },
     {
       label: cards.perDay,
       hint: cards.perDayHint,
-      value: data && formatXel(data.estimated_day_atomic, { digits: 4 }),
+      value: data && formatAmount(data.estimated_day_atomic, { digits: 4 }),
       unit: <UnitAndFiat atomic={data?.estimated_day_atomic} />,
       note: <OwnFee address={address} />,
     },
@@ -102,7 +103,7 @@ function moneyOf(address: string, data: Miner | undefined): StatValue[] {
 function UnitAndFiat({ atomic }: { atomic: string | null | undefined }) {
   return (
     <>
-      {units.xel} <Fiat atomic={atomic} price={usePrice()} />
+      {coin.symbol} <Fiat atomic={atomic} price={usePrice()} />
     </>
   );
 }

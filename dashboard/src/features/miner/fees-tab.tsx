@@ -7,8 +7,9 @@ import {
   useHasIncentives,
   useIncentives,
 } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
-import { schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { schemes } from "@/lib/messages";
 import { bonus, credits, tiers } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatFee } from "@/lib/number";
 import { PeriodLink } from "@/ui/incentives/bonus-link";
@@ -78,8 +79,8 @@ function Figures({ fee, rebate_bps, standing, open_fees_atomic }: MinerIncentive
       />
       <Stat
         label={tiers.open}
-        value={formatXel(open_fees_atomic)}
-        unit={units.xel}
+        value={formatAmount(open_fees_atomic)}
+        unit={coin.symbol}
         note={tiers.openNote}
       />
     </dl>

@@ -18,7 +18,7 @@ export function MinerHeader({ address, isKnown = false }: { address: string; isK
         <span
           title={address}
           translate="no"
-          className="min-w-0 font-mono text-[1.1rem] font-semibold max-md:hidden"
+          className="min-w-0 font-mono text-[1.1rem] font-semibold [overflow-wrap:anywhere] max-md:hidden"
         >
           {address}
         </span>
@@ -32,7 +32,8 @@ export function MinerHeader({ address, isKnown = false }: { address: string; isK
         </span>
         <CopyButton text={address} label={addresses.copy} />
       </h1>
-      <div className="flex shrink-0 gap-2">
+      {/* It takes the remaining space, so that its edges stay where they are when a button appears. */}
+      <div className="flex min-h-10 shrink-0 grow justify-end gap-2 md:min-w-72">
         {hasAccounts && isKnown && <AlertLink address={address} />}
         {/* A phone has no room for both, and has the page open already. */}
         <div className="max-sm:hidden">

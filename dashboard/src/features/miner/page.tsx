@@ -3,13 +3,16 @@ import { getRouteApi } from "@tanstack/react-router";
 import { CircleAlert } from "lucide-react";
 import { lazy, Suspense, useEffect } from "react";
 import { isMissing } from "@/api/client";
+import { useCoins } from "@/api/coins";
 import { useHasIncentives } from "@/api/incentives";
 import { useInvitation } from "@/api/invitation";
 import { useLinks } from "@/api/links";
 import { minerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import { checkAddress } from "@/lib/address";
-import { addresses, miner } from "@/lib/messages";
+import { prefixOf } from "@/lib/coin";
+import { useForeignAddress } from "@/lib/foreign-address";
+import { miner } from "@/lib/messages";
 import { preloadable } from "@/lib/preload";
 import { rememberAddress } from "@/lib/recent";
 import { Empty, Failed, RowsSkeleton } from "@/ui/panel";
@@ -35,16 +38,24 @@ export default function MinerPage() {
   const { address } = route.useParams();
   const { prefix } = useLinks();
   const check = checkAddress(address, prefix);
-  if (!check.ok) {
-    return (
-      <div className="panel">
-        <Empty title={miner.invalid} isPage>
-          {addresses.problems[check.problem]}
-        </Empty>
-      </div>
-    );
-  }
+  if (!check.ok) return <InvalidMiner typed={address} problem={check.problem} />;
   return <ValidMiner key={address} address={check.address} />;
+}
+
+/** An address of another of the pool's coins leads to its page there. */
+function InvalidMiner({ typed, problem }: { typed: string; problem: string }) {
+  const foreign = useForeignAddress(typed, useCoins());
+  const elsewhere = foreign && `${prefixOf(foreign.coin.name)}/miner/${foreign.address}`;
+  useEffect(() => {
+    if (elsewhere) location.replace(elsewhere + location.search);
+  }, [elsewhere]);
+  return (
+    <div className="panel">
+      <Empty title={miner.invalid} isPage>
+        {problem}
+      </Empty>
+    </div>
+  );
 }
 
 function ValidMiner({ address }: { address: string }) {

@@ -1,7 +1,7 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useLinks } from "@/api/links";
 import { minerPayoutsQuery, minerQuery, poolQuery } from "@/api/queries";
-import { formatXel, parseAtomic } from "@/lib/amount";
+import { formatAmount, parseAtomic } from "@/lib/amount";
 import { miner } from "@/lib/messages";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
@@ -22,7 +22,7 @@ export function PayoutsTab({ address }: { address: string }) {
         if (items.length === 0) {
           return (
             <Empty title={miner.payouts.empty}>
-              {missing > 0n && miner.payouts.emptyText(formatXel(missing, { digits: 4 }))}
+              {missing > 0n && miner.payouts.emptyText(formatAmount(missing, { digits: 4 }))}
             </Empty>
           );
         }

@@ -2,8 +2,9 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useLinks } from "@/api/links";
 import { poolQuery, rewardsQuery } from "@/api/queries";
 import type { Reward } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { blocks, miner, schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { blocks, miner, schemes } from "@/lib/messages";
 import { formatCount, formatPercent } from "@/lib/number";
 import { State } from "@/ui/badge";
 import { LoadMore } from "@/ui/load-more";
@@ -73,8 +74,8 @@ export function RewardsTab({ address }: { address: string }) {
                     >
                       <span className={reward.is_expected ? "text-muted" : undefined}>
                         {reward.is_expected && "≈ "}
-                        {formatXel(reward.amount_atomic, { digits: 6 })}{" "}
-                        <span className="text-muted">{units.xel}</span>
+                        {formatAmount(reward.amount_atomic, { digits: 6 })}{" "}
+                        <span className="text-muted">{coin.symbol}</span>
                       </span>
                     </td>
                     <td data-label={columns.found} data-align="right">

@@ -1,5 +1,6 @@
 import type { WorkerDetail } from "@/api/types";
-import { connection, start, worker as words } from "@/lib/messages";
+import { adapter } from "@/lib/coin";
+import { connection, worker as words } from "@/lib/messages";
 import { formatCount, formatScaled } from "@/lib/number";
 import { Tag } from "@/ui/badge";
 import { Panel } from "@/ui/panel";
@@ -38,7 +39,7 @@ export function SessionsPanel({ worker }: { worker: WorkerDetail }) {
               </td>
               <td data-label={columns.protocol}>
                 <span className="inline-flex items-center gap-2">
-                  {start.endpoints.protocols[session.protocol] ?? session.protocol}
+                  {adapter.protocols[session.protocol] ?? session.protocol}
                   {session.is_tls && <Tag>{tls}</Tag>}
                 </span>
               </td>

@@ -2,14 +2,15 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { statementQuery } from "@/api/queries";
 import type { StatementLine } from "@/api/types";
-import { formatXel, parseAtomic } from "@/lib/amount";
-import { miner, units } from "@/lib/messages";
+import { formatAmount, parseAtomic } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { miner } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import { formatDay } from "@/lib/time";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { CsvLink } from "@/ui/pool/csv-link";
-import { Xel } from "@/ui/pool/xel";
 import { TableHead } from "@/ui/table-head";
 import { When } from "@/ui/when";
 
@@ -46,7 +47,7 @@ export function StatementTab({ address }: { address: string }) {
                     <td data-label={columns.block}>{subjectOf(line, address)}</td>
                     {hasFees && (
                       <td data-label={columns.fee} data-align="right">
-                        {line.fee_atomic && <Xel atomic={line.fee_atomic} />}
+                        {line.fee_atomic && <Amount atomic={line.fee_atomic} />}
                       </td>
                     )}
                     <td data-label={columns.amount} data-align="right">
@@ -97,7 +98,8 @@ function Change({ line }: { line: StatementLine }) {
   return (
     <span className={change < 0n ? "text-muted" : undefined}>
       {change > 0n && "+"}
-      {formatXel(change, { digits: 8 })} <span className="text-muted">{units.xel}</span>
+      {formatAmount(change, { digits: coin.decimals })}{" "}
+      <span className="text-muted">{coin.symbol}</span>
     </span>
   );
 }

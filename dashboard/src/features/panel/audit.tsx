@@ -2,8 +2,8 @@
 
 import { type Read, useList } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { columns, audit as words } from "@/lib/messages/panel";
 import { formatAbsolute, formatDuration, formatMoment, SPAN } from "@/lib/time";
 import { Tag } from "@/ui/badge";
@@ -39,7 +39,8 @@ export function Audit() {
             {
               name: columns.amount,
               isNumber: true,
-              cell: (row) => row.amount_atomic && `${formatXel(row.amount_atomic)} ${units.xel}`,
+              cell: (row) =>
+                row.amount_atomic && `${formatAmount(row.amount_atomic)} ${coin.symbol}`,
             },
             {
               name: columns.by,
@@ -75,7 +76,7 @@ function About({ about, change, settings, index, ...row }: Read<"/changes">["ite
     );
   const moved = () =>
     about?.replace(/(\d+) from (\w+) to (\w+)/, (_, atomic, from, to) =>
-      words.move(`${formatXel(atomic)} ${units.xel}`, accountName(from), accountName(to)),
+      words.move(`${formatAmount(atomic)} ${coin.symbol}`, accountName(from), accountName(to)),
     );
   if (change === "move_reversed") return moved();
   if (change === "funds_moved")

@@ -1,7 +1,7 @@
 // The pool's own fees: what is available, who receives it, and withdrawals.
 
 import { type Schemas, useRead } from "@/api/panel";
-import { plainXel } from "@/lib/amount";
+import { plainAmount } from "@/lib/amount";
 import { columns, money } from "@/lib/messages/panel";
 import { fees as words } from "@/lib/messages/panel-finance";
 import { formatBasisPoints } from "@/lib/number";
@@ -64,7 +64,7 @@ function WithdrawButton({ available_atomic, next_withdrawal }: Schemas["PoolFees
       <TextField
         name="amount"
         label={money.amount}
-        defaultValue={plainXel(BigInt(available_atomic))}
+        defaultValue={plainAmount(BigInt(available_atomic))}
         required
         inputMode="decimal"
         autoComplete="off"

@@ -1,5 +1,6 @@
 // What stands around every section.
 
+import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";
 import {
   Activity,
@@ -15,6 +16,7 @@ import {
 import { lazy, type ReactNode, Suspense } from "react";
 import { useAction } from "@/api/action";
 import { door } from "@/api/door";
+import { panelCoinsQuery } from "@/api/panel";
 import { useStepUp } from "@/api/private";
 import { common } from "@/lib/messages";
 import {
@@ -31,6 +33,8 @@ import {
 import { branding } from "@/lib/messages/panel-branding";
 import { Tag } from "@/ui/badge";
 import { IconButton } from "@/ui/button";
+import { CoinSwitch } from "@/ui/coins";
+import { cx } from "@/ui/cx";
 import { Problem } from "@/ui/form";
 import { StepUpDialog } from "@/ui/login/step-up";
 import { Logo } from "@/ui/logo";
@@ -63,6 +67,8 @@ export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => voi
   const operator = useOperator();
   const { section = "health" } = useParams({ strict: false });
   const Page = SECTIONS.find(({ name }) => name === section)?.Page;
+  const coins = useQuery(panelCoinsQuery).data?.coins ?? [];
+  const hasSwitch = coins.length > 1;
   const logOut = useAction(door.logOut, { onDone: onOut });
   return (
     <>
@@ -73,10 +79,14 @@ export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => voi
         {common.skip}
       </a>
       <Header>
-        <span translate="no" className="truncate text-sm">
-          {operator.name}
+        {hasSwitch && <CoinSwitch coins={coins} />}
+        {/* A phone has no room for both. */}
+        <span className={cx("contents", hasSwitch && "max-sm:hidden")}>
+          <span translate="no" className="truncate text-sm">
+            {operator.name}
+          </span>
+          <Tag>{roles[operator.role]}</Tag>
         </span>
-        <Tag>{roles[operator.role]}</Tag>
         <IconButton label={words.logOut} onClick={() => logOut.run()}>
           <LogOut size={17} aria-hidden />
         </IconButton>

@@ -1,8 +1,8 @@
 // Moving funds between accounts, adjusting a miner's balance, and reversing either.
 
 import { useState } from "react";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { columns, money as words } from "@/lib/messages/panel";
 import { CheckField, SelectField, TextField } from "@/ui/field";
 import { ChangeButton } from "./change";
@@ -33,7 +33,7 @@ const named = (accounts: string[]) =>
 export function Amount({ atomic }: { atomic: string | bigint }) {
   return (
     <span className="whitespace-nowrap">
-      {formatXel(atomic)} <span className="text-muted">{units.xel}</span>
+      {formatAmount(atomic)} <span className="text-muted">{coin.symbol}</span>
     </span>
   );
 }

@@ -2,6 +2,7 @@
 
 import { Link } from "@tanstack/react-router";
 import { type Schemas, useRead } from "@/api/panel";
+import { prefixOf, coin as shownCoin } from "@/lib/coin";
 import { frame, health as words } from "@/lib/messages/panel";
 import { links } from "@/lib/messages/panel-finance";
 import { formatCount, formatHashrate } from "@/lib/number";
@@ -11,7 +12,7 @@ import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Since, When } from "@/ui/when";
 import { ShowButton, useOperator } from "./change";
-import { Fact, Xel } from "./parts";
+import { Amount, Fact } from "./parts";
 import { inline, Runbook } from "./runbook";
 
 const TONES = { critical: "bad", warning: "warn", info: "none" } as const;
@@ -75,7 +76,7 @@ function Findings({ findings }: { findings: Schemas["HealthFinding"][] }) {
   return (
     <Panel title={words.findings} flush>
       <ol className="divide-y divide-line">
-        {findings.map(({ key, severity, node_id, summary, runbook }) => (
+        {findings.map(({ key, severity, node_id, summary, runbook, coin }) => (
           <li
             key={key}
             className="flex flex-wrap items-center justify-between gap-x-4 gap-y-1 px-5 py-3 max-sm:px-4"
@@ -87,11 +88,7 @@ function Findings({ findings }: { findings: Schemas["HealthFinding"][] }) {
               {node_id !== null && <b className="font-semibold">{words.node(node_id)}: </b>}
               {inline(summary)}
             </p>
-            {runbook === "ApprovalWanted" && (
-              <Link to="/panel/$section" params={{ section: "payouts" }} className="link min-h-7">
-                {links.payouts}
-              </Link>
-            )}
+            {runbook === "ApprovalWanted" && <PayoutsLink coinName={coin} />}
             {runbook && (
               <ShowButton label={words.runbook} title={runbook}>
                 <Runbook name={runbook} />
@@ -101,6 +98,19 @@ function Findings({ findings }: { findings: Schemas["HealthFinding"][] }) {
         ))}
       </ol>
     </Panel>
+  );
+}
+
+/** The findings cover all coins, so the payout can be another coin's. */
+function PayoutsLink({ coinName }: { coinName: string | null | undefined }) {
+  return coinName && coinName !== shownCoin.name ? (
+    <a href={`${prefixOf(coinName)}/panel/payouts`} className="link min-h-7">
+      {links.payouts}
+    </a>
+  ) : (
+    <Link to="/panel/$section" params={{ section: "payouts" }} className="link min-h-7">
+      {links.payouts}
+    </Link>
   );
 }
 
@@ -171,7 +181,7 @@ function Vitals({ daemons, gauges }: Schemas["Vitals"]) {
       ))}
       {gauges.wallet_atomic && (
         <Fact name={words.wallet}>
-          <Xel atomic={gauges.wallet_atomic} />
+          <Amount atomic={gauges.wallet_atomic} />
         </Fact>
       )}
     </>

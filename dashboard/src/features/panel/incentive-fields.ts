@@ -37,7 +37,15 @@ const WITH_BONUS: Field[] = [
   { key: "fee_part_bps", ...words.feePart, input: PERCENT },
   { key: "mark_bps", ...words.mark, input: PERCENT },
   { key: "days_min", ...words.days, input: WHOLE },
-  { key: "pot_min_atomic", ...words.potMin, input: { kind: "amount" } },
+  {
+    key: "pot_min_atomic",
+    // The panel loads this file before it has selected its coin.
+    get label() {
+      return words.potMin.label;
+    },
+    hint: words.potMin.hint,
+    input: { kind: "amount" },
+  },
 ];
 const NO_BONUS = { period: "", fee_part_bps: 0, mark_bps: 0, days_min: 0, pot_min_atomic: "0" };
 

@@ -9,7 +9,7 @@ import { Button, IconButton } from "@/ui/button";
 import { Problem } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
 import { ADDRESS, type RulesDraft, restFields, rulesOf, TIER } from "./incentive-fields";
-import { Fact, Xel } from "./parts";
+import { Amount, Fact } from "./parts";
 import type { Field, PoolSettings, Typed } from "./setting-fields";
 import { Inputs } from "./setting-inputs";
 
@@ -136,7 +136,7 @@ export function Cost({ settings }: { settings: PoolSettings }) {
             <dl>
               {words.costs.map(([key, name]) => (
                 <Fact key={key} name={name}>
-                  <Xel atomic={cost[key]} />
+                  <Amount atomic={cost[key]} />
                   <span className="inline-block w-20 text-muted">
                     {formatPercent(Number(cost[key]) / Number(cost.fees_atomic), { digits: 2 })}
                   </span>

@@ -1,10 +1,10 @@
 // The pages of income as one row per day, and as CSV.
 
 import type { Schemas } from "@/api/panel";
-import { ATOMIC_PER_XEL } from "@/lib/amount";
+import { atomicPerCoin } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { income as words } from "@/lib/messages/panel-finance";
 import { SPAN } from "@/lib/time";
-import { XEL_DIGITS } from "./units";
 
 export type Amounts = Record<keyof typeof words.columns, bigint>;
 export type Day = Amounts & { day: number };
@@ -27,12 +27,15 @@ export function daysOf(parts: Schemas["IncomeDay"][], first: number, last: numbe
 export const isoDate = (day: number) => new Date(day * SPAN.DAY).toISOString().slice(0, 10);
 
 export function csvOf(days: Day[]): string {
-  const head = ["date", ...COLUMNS.map((key) => key.replace("_atomic", "_xel"))];
+  const head = [
+    "date",
+    ...COLUMNS.map((key) => key.replace("_atomic", `_${coin.symbol.toLowerCase()}`)),
+  ];
   const rows = days.map((row) => [isoDate(row.day), ...COLUMNS.map((key) => decimal(row[key]))]);
   return [head, ...rows].map((cells) => `${cells.join(",")}\r\n`).join("");
 }
 
 function decimal(atomic: bigint): string {
   if (atomic < 0n) return `-${decimal(-atomic)}`;
-  return `${atomic / ATOMIC_PER_XEL}.${String(atomic % ATOMIC_PER_XEL).padStart(XEL_DIGITS, "0")}`;
+  return `${atomic / atomicPerCoin()}.${String(atomic % atomicPerCoin()).padStart(coin.decimals, "0")}`;
 }

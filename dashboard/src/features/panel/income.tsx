@@ -2,7 +2,8 @@
 
 import { useState } from "react";
 import { useIncome } from "@/api/panel";
-import { ATOMIC_PER_XEL, formatXel, toXel } from "@/lib/amount";
+import { atomicPerCoin, formatAmount, toCoins } from "@/lib/amount";
+import { coin, DEFAULT_COIN } from "@/lib/coin";
 import { download } from "@/lib/download";
 import { income as words } from "@/lib/messages/panel-finance";
 import { formatDay, SPAN } from "@/lib/time";
@@ -22,7 +23,7 @@ export function Income() {
   const first = Math.max(0, today - Number(period) + 1);
   const query = useIncome(first * SPAN.DAY);
   const days = query.data && daysOf(query.data, first, today);
-  const name = `income-${isoDate(first)}-${isoDate(today)}.csv`;
+  const name = `income-${coin.name === DEFAULT_COIN.name ? "" : `${coin.name}-`}${isoDate(first)}-${isoDate(today)}.csv`;
   return (
     <Panel
       title={words.title}
@@ -56,8 +57,8 @@ function Figures({ days }: { days: Day[] }) {
   const drawn = active.length > 0 ? days : [];
   const net = {
     name: words.columns.net_atomic,
-    values: drawn.map((day) => toXel(day.net_atomic)),
-    format: (xel: number) => formatXel(BigInt(Math.round(xel * Number(ATOMIC_PER_XEL)))),
+    values: drawn.map((day) => toCoins(day.net_atomic)),
+    format: (coins: number) => formatAmount(BigInt(Math.round(coins * Number(atomicPerCoin())))),
   };
   return (
     <>
@@ -67,7 +68,7 @@ function Figures({ days }: { days: Day[] }) {
           lines: [net],
           step_ms: SPAN.DAY,
         }}
-        summary={words.summary(formatXel(sum.net_atomic))}
+        summary={words.summary(formatAmount(sum.net_atomic))}
         empty={words.empty}
       />
       {rows.length > 0 && (
@@ -80,7 +81,7 @@ function Figures({ days }: { days: Day[] }) {
               ...keys.map((key) => ({
                 name: words.columns[key],
                 isNumber: true,
-                cell: (row: Row) => (row[key] === 0n ? "–" : formatXel(row[key], { digits: 4 })),
+                cell: (row: Row) => (row[key] === 0n ? "–" : formatAmount(row[key], { digits: 4 })),
               })),
             ]}
           />

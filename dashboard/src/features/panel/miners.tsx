@@ -2,7 +2,7 @@
 
 import { type Read, useList, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
-import { plainXel } from "@/lib/amount";
+import { plainAmount } from "@/lib/amount";
 import { addresses } from "@/lib/messages";
 import { columns, settings, miners as words } from "@/lib/messages/panel";
 import { topMiners } from "@/lib/messages/panel-miners";
@@ -17,7 +17,7 @@ import { Bans } from "./bans";
 import { ChangeButton } from "./change";
 import { AdjustButton } from "./funds";
 import { HoldButton } from "./holds";
-import { Back, Fact, MinerLink, Options, Search, usePlace, Xel } from "./parts";
+import { Amount, Back, Fact, MinerLink, Options, Search, usePlace } from "./parts";
 import { List } from "./table";
 import { TokenRules, Tokens } from "./tokens";
 import { TopMiners } from "./top-miners";
@@ -56,9 +56,13 @@ function Found({ search }: { search: string }) {
             {
               name: columns.balance,
               isNumber: true,
-              cell: (row) => <Xel atomic={row.balance_atomic} />,
+              cell: (row) => <Amount atomic={row.balance_atomic} />,
             },
-            { name: words.paid, isNumber: true, cell: (row) => <Xel atomic={row.paid_atomic} /> },
+            {
+              name: words.paid,
+              isNumber: true,
+              cell: (row) => <Amount atomic={row.paid_atomic} />,
+            },
             {
               name: words.lastShare,
               isNumber: true,
@@ -119,7 +123,7 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
           label={words.ownThreshold}
           hint={words.thresholdHint}
           inputMode="decimal"
-          defaultValue={own ? plainXel(BigInt(own)) : ""}
+          defaultValue={own ? plainAmount(BigInt(own)) : ""}
         />
         <SelectField name="scheme" label={words.scheme} defaultValue={preferences.own_scheme ?? ""}>
           <option value="">{words.poolDefault}</option>
@@ -142,18 +146,18 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
       )}
       <dl>
         <Fact name={columns.balance}>
-          <Xel atomic={miner.balance_atomic} />
+          <Amount atomic={miner.balance_atomic} />
         </Fact>
         {BigInt(miner.debt_atomic ?? 0) > 0n && (
           <Fact name={words.debt}>
-            <Xel atomic={miner.debt_atomic ?? 0n} />
+            <Amount atomic={miner.debt_atomic ?? 0n} />
           </Fact>
         )}
         <Fact name={words.inFlight}>
-          <Xel atomic={miner.in_flight_atomic} />
+          <Amount atomic={miner.in_flight_atomic} />
         </Fact>
         <Fact name={words.threshold}>
-          {!own && <Tag>{words.poolDefault}</Tag>} <Xel atomic={preferences.threshold_atomic} />
+          {!own && <Tag>{words.poolDefault}</Tag>} <Amount atomic={preferences.threshold_atomic} />
         </Fact>
         <Fact name={words.scheme}>
           {!preferences.own_scheme && <Tag>{words.poolDefault}</Tag>}{" "}

@@ -2,7 +2,7 @@ import { fireEvent, screen } from "@testing-library/react";
 import type { ReactNode } from "react";
 import { expect, test, vi } from "vitest";
 import { type Answers, renderPage, serve } from "@/testing/render";
-import vectors from "../../../../node/chain/testdata/addresses.json";
+import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
 import { Changes } from "./change";
 import { AdjustButton, MoveButton } from "./funds";

@@ -2,8 +2,8 @@
 
 import { useState } from "react";
 import { type Schemas, useRead } from "@/api/panel";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { money as words } from "@/lib/messages/panel";
 import { accountList } from "@/lib/messages/panel-finance";
 import { formatPercent } from "@/lib/number";
@@ -77,15 +77,18 @@ function Accounts({ accounts }: { accounts: Schemas["AccountAmount"][] }) {
 }
 
 function Reserve({ level, held_atomic, required_atomic, ruin_per_million }: Schemas["Reserve"]) {
-  const xel = (atomic: string) => ({ value: formatXel(atomic, { digits: 2 }), unit: units.xel });
+  const figure = (atomic: string) => ({
+    value: formatAmount(atomic, { digits: 2 }),
+    unit: coin.symbol,
+  });
   return (
     <StatSheet
       stats={[
         { label: words.reserve, value: <State tone={TONES[level]}>{words.levels[level]}</State> },
-        { label: words.holds, ...xel(held_atomic) },
+        { label: words.holds, ...figure(held_atomic) },
         {
           label: words.required,
-          ...(required_atomic ? xel(required_atomic) : { value: words.noneEnough }),
+          ...(required_atomic ? figure(required_atomic) : { value: words.noneEnough }),
         },
         { label: words.ruin, value: formatPercent(ruin_per_million / 1e6, { digits: 4 }) },
       ]}

@@ -5,12 +5,15 @@ import { useParams } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
 import { ApiError, isMissing } from "@/api/client";
 import { door } from "@/api/door";
-import { useRead } from "@/api/panel";
+import { PANEL_KEY, panelCoinsQuery, useRead } from "@/api/panel";
 import { forgetPrivate, useSessionLost } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { setPoolTime } from "@/lib/clock";
+import { coin, loadAdapter, samePageIn, selectCoin, splitPath } from "@/lib/coin";
+import { coins as coinWords } from "@/lib/messages";
 import { frame as words } from "@/lib/messages/panel";
 import { Card } from "@/ui/card";
+import { CoinList } from "@/ui/coins";
 import { Warning } from "@/ui/form";
 import { LoginForm } from "@/ui/login/form";
 import { Loaded, RowsSkeleton } from "@/ui/panel";
@@ -47,10 +50,47 @@ function Session() {
       </Outside>
     );
   }
-  if (!isOut) return <Inside onOut={() => setOut(true)} />;
+  if (!isOut)
+    return (
+      <WithCoin>
+        <Inside onOut={() => setOut(true)} />
+      </WithCoin>
+    );
   return (
     <Outside>
       <LoginForm door={door} onDone={() => setOut(false)} />
+    </Outside>
+  );
+}
+
+/** Selects the coin that the URL names. Only an operator who is logged in can list the coins. */
+function WithCoin({ children }: { children: ReactNode }) {
+  const queryClient = useQueryClient();
+  const { name } = splitPath(location.pathname);
+  const query = useQuery({
+    queryKey: [...PANEL_KEY, "coin", name],
+    enabled: name !== coin.name,
+    queryFn: async () => {
+      const [{ coins }, adapter] = await Promise.all([
+        queryClient.fetchQuery(panelCoinsQuery),
+        loadAdapter(name),
+      ]);
+      const found = coins.find((known) => known.name === name);
+      if (found) selectCoin(found, adapter);
+      return coins;
+    },
+    retry: false,
+  });
+  // Reading the result subscribes to it, so this renders again once the coin is selected.
+  const { data, error } = query;
+  if (name === coin.name) return children;
+  if (isMissing(error)) return <Outside>{words.elsewhere}</Outside>;
+  return (
+    <Outside>
+      {data && <p>{coinWords.unknown}</p>}
+      <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={1} />}>
+        {(coins) => <CoinList coins={coins} hrefOf={samePageIn} />}
+      </Loaded>
     </Outside>
   );
 }

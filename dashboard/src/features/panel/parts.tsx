@@ -4,23 +4,24 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { ArrowLeft } from "lucide-react";
 import type { ReactNode } from "react";
 import { shortAddress } from "@/lib/address";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { money, frame as words } from "@/lib/messages/panel";
 import { trimmed } from "@/lib/typed";
 import { Button, buttonClass } from "@/ui/button";
 import { TextField } from "@/ui/field";
 
 /** An amount with every digit: operators compare them. */
-export function Xel({ atomic }: { atomic: string | bigint }) {
+export function Amount({ atomic }: { atomic: string | bigint }) {
   return (
     <span className="whitespace-nowrap">
-      {formatXel(atomic, { digits: 8 })} <span className="text-muted">{units.xel}</span>
+      {formatAmount(atomic, { digits: coin.decimals })}{" "}
+      <span className="text-muted">{coin.symbol}</span>
     </span>
   );
 }
 
-/** The form's field "amount", in XEL. */
+/** The form's field "amount", in coins. */
 export function AmountField() {
   return (
     <TextField name="amount" label={money.amount} required inputMode="decimal" autoComplete="off" />

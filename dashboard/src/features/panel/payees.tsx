@@ -3,7 +3,7 @@
 import type { Schemas } from "@/api/panel";
 import { columns, payouts as words } from "@/lib/messages/panel";
 import { State } from "@/ui/badge";
-import { MinerLink, Xel } from "./parts";
+import { Amount, MinerLink } from "./parts";
 import { Table } from "./table";
 
 const TONES = {
@@ -25,11 +25,11 @@ export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][
       keyOf={(row) => row.address}
       columns={[
         { name: columns.address, cell: (row) => <MinerLink address={row.address} isWhole /> },
-        { name: words.debit, isNumber: true, cell: (row) => <Xel atomic={row.debit_atomic} /> },
+        { name: words.debit, isNumber: true, cell: (row) => <Amount atomic={row.debit_atomic} /> },
         {
           name: words.transfer,
           isNumber: true,
-          cell: (row) => <Xel atomic={row.transfer_atomic} />,
+          cell: (row) => <Amount atomic={row.transfer_atomic} />,
         },
       ]}
     />

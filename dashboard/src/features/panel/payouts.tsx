@@ -1,7 +1,7 @@
-// The open payout and what operators decide about it, and those before it.
+// The open payouts and what operators decide about each, and the earlier ones.
 
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { columns, payouts as words } from "@/lib/messages/panel";
 import { State } from "@/ui/badge";
 import { PageTitle } from "@/ui/page-title";
@@ -9,7 +9,7 @@ import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
 import { Holds } from "./holds";
-import { Code, Fact, Xel } from "./parts";
+import { Amount, Code, Fact } from "./parts";
 import { Payees, PayoutState } from "./payees";
 import { NextPayout } from "./simulation";
 import { List } from "./table";
@@ -24,7 +24,9 @@ export function Payouts() {
         {(status) => (
           <>
             <Pause status={status} />
-            {status.open_payout && <Open status={status} payout={status.open_payout} />}
+            {openPayoutsOf(status).map((payout) => (
+              <Open key={payout.id} payout={payout} />
+            ))}
           </>
         )}
       </Loaded>
@@ -54,12 +56,17 @@ function Pause({ status }: { status: Status }) {
   );
 }
 
-function Open({ status, payout }: { status: Status; payout: Schemas["PayoutDetail"] }) {
-  const { approvals, approvals_needed } = status;
-  const { id, awaits_approval } = payout;
+/** Behind a load balancer, a node of an earlier release can respond. It has no list. */
+function openPayoutsOf(status: Status): Schemas["OpenPayout"][] {
+  const { open_payouts, open_payout, approvals, approvals_needed } = status;
+  return open_payouts ?? (open_payout ? [{ ...open_payout, approvals, approvals_needed }] : []);
+}
+
+function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
+  const { id, awaits_approval, approvals, approvals_needed } = payout;
   const { name } = useOperator();
   const hasApproved = approvals.some(({ author }) => author === name);
-  const sum = words.sum(formatXel(payout.transfer_atomic), payout.payees);
+  const sum = words.sum(formatAmount(payout.transfer_atomic), payout.payees);
   const body = () => ({ payout_id: id });
   const actions = awaits_approval ? (
     <>
@@ -135,7 +142,7 @@ function History() {
           {
             name: words.transfer,
             isNumber: true,
-            cell: (row) => <Xel atomic={row.transfer_atomic} />,
+            cell: (row) => <Amount atomic={row.transfer_atomic} />,
           },
           {
             name: columns.when,

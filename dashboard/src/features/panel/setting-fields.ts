@@ -2,12 +2,12 @@
 
 import type { Schemas } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
-import { addresses } from "@/lib/messages";
+import { coin } from "@/lib/coin";
 import { settings as words } from "@/lib/messages/panel";
 import { recipients } from "@/lib/messages/panel-finance";
 import { formatDuration, SPAN } from "@/lib/time";
 import { trimmed } from "@/lib/typed";
-import { atomicOf, exact, hashrateOf, scaled, unscaled, XEL_DIGITS } from "./units";
+import { atomicOf, exact, hashrateOf, scaled, unscaled } from "./units";
 
 export type PoolSettings = Schemas["AdminSettings"];
 export type Field = {
@@ -35,7 +35,7 @@ export function textOf({ key, input }: Field, settings: PoolSettings): string {
   if (text === "") return text;
   if (input.kind === "number") return unscaled(BigInt(text), input.of);
   if (input.kind === "hashrate") return unscaled(BigInt(text), 3);
-  return input.kind.startsWith("amount") ? unscaled(BigInt(text), XEL_DIGITS) : text;
+  return input.kind.startsWith("amount") ? unscaled(BigInt(text), coin.decimals) : text;
 }
 
 /** Throws what is wrong with the text. */
@@ -52,7 +52,7 @@ function read({ input }: Field, text: string): unknown {
 
 function addressOf(text: string): string {
   const checked = checkAddress(text);
-  if (!checked.ok) throw new Error(addresses.problems[checked.problem]);
+  if (!checked.ok) throw new Error(checked.problem);
   return checked.address;
 }
 

@@ -2,13 +2,13 @@
 
 import { useMutation } from "@tanstack/react-query";
 import { type Read, readOnce } from "@/api/panel";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { columns, payouts as words } from "@/lib/messages/panel";
 import { Button } from "@/ui/button";
 import { Problem, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 import { When } from "@/ui/when";
-import { MinerLink, Xel } from "./parts";
+import { Amount, MinerLink } from "./parts";
 import { Payees } from "./payees";
 import { Table } from "./table";
 
@@ -44,7 +44,7 @@ function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
         <p>
           {run.payees.length === 0
             ? words.nobody
-            : `${words.sum(formatXel(sent), run.payees.length)}.`}{" "}
+            : `${words.sum(formatAmount(sent), run.payees.length)}.`}{" "}
           {run.needs_approval && words.wouldWait} {!run.is_complete && words.incomplete}{" "}
           <span className="text-muted">
             {words.simulated} <When at_ms={run.ledger_time_ms} />
@@ -74,7 +74,7 @@ function Simulated({ run }: { run: Read<"/payouts/simulation"> }) {
               {
                 name: columns.balance,
                 isNumber: true,
-                cell: (row) => <Xel atomic={row.balance_atomic} />,
+                cell: (row) => <Amount atomic={row.balance_atomic} />,
               },
             ]}
           />

@@ -3,7 +3,7 @@
 import { useState } from "react";
 import { type Schemas, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { columns, settings, money as words } from "@/lib/messages/panel";
 import { formatCount } from "@/lib/number";
 import { formatAbsolute } from "@/lib/time";
@@ -11,7 +11,7 @@ import { SelectField, TextField } from "@/ui/field";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ChangeButton } from "./change";
 import { Override } from "./funds";
-import { AmountField, Code, Fact, MinerLink, Options, Xel } from "./parts";
+import { Amount, AmountField, Code, Fact, MinerLink, Options } from "./parts";
 import { Table } from "./table";
 import { atomicOf } from "./units";
 
@@ -43,7 +43,7 @@ export function Strays() {
               {
                 name: columns.amount,
                 isNumber: true,
-                cell: (row) => <Xel atomic={row.amount_atomic} />,
+                cell: (row) => <Amount atomic={row.amount_atomic} />,
               },
               { name: columns.actions, cell: (row) => <Actions {...row} /> },
             ]}
@@ -130,12 +130,14 @@ function Preview({ query }: { query: Record<string, string> }) {
             <Fact name={words.weightsAt}>{formatAbsolute(plan.weights_at_ms)}</Fact>
           )}
           <Fact name={words.credited(plan.miners)}>
-            <Xel atomic={plan.credited_atomic} />
+            <Amount atomic={plan.credited_atomic} />
           </Fact>
           {plan.parts.map(({ miner, amount_atomic, already_paid_atomic: paid }) => (
             <Fact key={miner} name={<MinerLink address={miner} />}>
-              <Xel atomic={amount_atomic} />
-              {paid !== "0" && <p className="text-muted">{words.alreadyPaid(formatXel(paid))}</p>}
+              <Amount atomic={amount_atomic} />
+              {paid !== "0" && (
+                <p className="text-muted">{words.alreadyPaid(formatAmount(paid))}</p>
+              )}
             </Fact>
           ))}
         </dl>

@@ -5,7 +5,7 @@ import { columns } from "@/lib/messages/panel";
 import { topMiners as words } from "@/lib/messages/panel-miners";
 import { formatCount, formatHashrate, formatPercent } from "@/lib/number";
 import { Panel } from "@/ui/panel";
-import { MinerLink, Xel } from "./parts";
+import { Amount, MinerLink } from "./parts";
 import { List } from "./table";
 
 export function TopMiners() {
@@ -23,7 +23,7 @@ export function TopMiners() {
           {
             name: columns.balance,
             isNumber: true,
-            cell: (row) => <Xel atomic={row.balance_atomic} />,
+            cell: (row) => <Amount atomic={row.balance_atomic} />,
           },
         ]}
       />

@@ -1,14 +1,17 @@
-// Numbers that are typed in one unit and kept as whole ones of a smaller: XEL as atomic units, percent
-// as hundredths of one. Nothing is rounded.
+// Numbers that are typed in one unit and kept as whole ones of a smaller: coins as atomic units,
+// percent as hundredths of one. Nothing is rounded.
 
+import { withoutSymbol } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { typed as words } from "@/lib/messages/panel";
 import { typedNumber, typedWhole } from "@/lib/typed";
 
-export const XEL_DIGITS = 8;
-
 /** What was typed, times ten to the power of `digits`; throws what is wrong with it. */
 export function scaled(typed: string, digits: number): bigint {
-  const bare = typed.replace(digits === XEL_DIGITS ? /XEL\s*$/i : /%\s*$/, "");
+  return scaledBare(typed.replace(/%\s*$/, ""), digits);
+}
+
+function scaledBare(bare: string, digits: number): bigint {
   const number = digits === 0 ? typedWhole(bare) : typedNumber(bare);
   if (number === null) throw new Error(words.noNumber(digits));
   if (typeof number !== "string") throw new Error(words.ambiguous(number));
@@ -31,7 +34,7 @@ export function exact(value: bigint): number {
   return Number(value);
 }
 
-export const atomicOf = (xel: string) => String(scaled(xel, XEL_DIGITS));
+export const atomicOf = (typed: string) => String(scaledBare(withoutSymbol(typed), coin.decimals));
 
 /** Milliseconds of so many hours or days. */
 export const durationOf = (typed: string, unit_ms: number) =>

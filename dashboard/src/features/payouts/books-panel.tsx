@@ -1,8 +1,9 @@
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useHasIncentives } from "@/api/incentives";
 import type { Pool } from "@/api/types";
-import { formatXel, parseAtomic } from "@/lib/amount";
-import { payouts, units } from "@/lib/messages";
+import { formatAmount, parseAtomic } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { payouts } from "@/lib/messages";
 
 import { Loaded, Panel } from "@/ui/panel";
 
@@ -56,7 +57,8 @@ function Books({ accounts }: { accounts: Accounts }) {
           >
             <dt className="text-muted">{name}</dt>
             <dd className="whitespace-nowrap">
-              {formatXel(part, { digits: 8 })} <span className="text-muted">{units.xel}</span>
+              {formatAmount(part, { digits: coin.decimals })}{" "}
+              <span className="text-muted">{coin.symbol}</span>
             </dd>
           </div>
         ))}
@@ -70,8 +72,8 @@ function Total({ name, amount }: { name: string; amount: bigint }) {
     <div>
       <p className="eyebrow">{name}</p>
       <p className="figure mt-0.5 text-[1.5rem]">
-        {formatXel(amount, { digits: 4 })}{" "}
-        <span className="text-sm font-normal text-muted">{units.xel}</span>
+        {formatAmount(amount, { digits: 4 })}{" "}
+        <span className="text-sm font-normal text-muted">{coin.symbol}</span>
       </p>
     </div>
   );

@@ -2,7 +2,8 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { CircleAlert } from "lucide-react";
 import { useLinks } from "@/api/links";
 import { payoutsQuery, poolQuery } from "@/api/queries";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
+import { adapter } from "@/lib/coin";
 import { payouts } from "@/lib/messages";
 import { LoadMore } from "@/ui/load-more";
 import { PageTitle } from "@/ui/page-title";
@@ -16,10 +17,10 @@ export default function PayoutsPage() {
   const query = useInfiniteQuery(payoutsQuery);
   const links = useLinks();
   const paused = pool.data?.payouts.paused_reason;
-  const minimum = formatXel(pool.data?.settings?.payout_threshold_atomic);
+  const minimum = formatAmount(pool.data?.settings?.payout_threshold_atomic);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
-      <PageTitle title={payouts.title} intro={payouts.intro} />
+      <PageTitle title={payouts.title} intro={adapter.words.payouts} />
       {paused && (
         <p className="flex items-center gap-2 rounded-lg border border-warn/40 bg-warn-soft px-4 py-3 text-warn">
           <CircleAlert size={17} aria-hidden className="shrink-0" />

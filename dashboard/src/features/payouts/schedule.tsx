@@ -1,6 +1,7 @@
 import type { Pool } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { payouts, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { payouts } from "@/lib/messages";
 import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
@@ -16,8 +17,8 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
       stats={[
         {
           label: schedule.threshold,
-          value: pool && formatXel(settings?.payout_threshold_atomic),
-          unit: units.xel,
+          value: pool && formatAmount(settings?.payout_threshold_atomic),
+          unit: coin.symbol,
           note: settings ? schedule.feePayer[settings.network_fee_payer] : "",
         },
         {
@@ -30,14 +31,14 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
           value:
             pool &&
             (pool.payouts.open
-              ? formatXel(pool.payouts.open.transfer_atomic, { digits: 4 })
+              ? formatAmount(pool.payouts.open.transfer_atomic, { digits: 4 })
               : schedule.none),
-          unit: pool?.payouts.open ? units.xel : undefined,
+          unit: pool?.payouts.open ? coin.symbol : undefined,
         },
         {
           label: schedule.queue,
-          value: pool && formatXel(pool.payouts.queue.amount_atomic, { digits: 4 }),
-          unit: units.xel,
+          value: pool && formatAmount(pool.payouts.queue.amount_atomic, { digits: 4 }),
+          unit: coin.symbol,
           note: pool ? schedule.queueNote(pool.payouts.queue.miners) : "",
         },
       ]}

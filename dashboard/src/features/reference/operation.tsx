@@ -1,5 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import { useState } from "react";
+import { forCoin } from "@/lib/coin";
 import { reference } from "@/lib/messages";
 import { Tag } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";
@@ -120,5 +121,5 @@ function curlOf({ method, path, body, isForOwners, isOfAccounts }: Operation): s
     body.length > 0
       ? `-H 'content-type: application/json' -d '{${body.map(({ name }) => `"${name}": …`).join(", ")}}' `
       : "";
-  return `curl -s ${verb}${session}${data}${location.origin}${filled}`;
+  return `curl -s ${verb}${session}${data}${location.origin}${forCoin(filled)}`;
 }

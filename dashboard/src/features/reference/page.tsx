@@ -1,6 +1,7 @@
 import { Download } from "lucide-react";
 import { useState } from "react";
 import { useHasAccounts } from "@/api/service";
+import { forCoin } from "@/lib/coin";
 import { reference } from "@/lib/messages";
 import { buttonClass } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
@@ -29,7 +30,7 @@ export default function ReferencePage() {
       <Panel title={reference.conventions.title}>
         <div className="max-w-[40rem]">
           <p className="mb-1 text-sm font-medium">{reference.base}</p>
-          <CopyLine text={`${location.origin}/api/v1`} label={reference.base} />
+          <CopyLine text={location.origin + forCoin("/api/v1")} label={reference.base} />
         </div>
         <ul className="mt-4 flex max-w-[56rem] list-disc flex-col gap-1.5 pl-5 text-[0.92rem] text-muted">
           {reference.conventions.items.map((item) => (

@@ -1,6 +1,7 @@
 import type { Pool } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { payouts, rules, schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { payouts, rules, schemes } from "@/lib/messages";
 import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
@@ -25,8 +26,8 @@ export function InForce({ pool }: { pool: Pool | undefined }) {
           },
           {
             label: payouts.schedule.threshold,
-            value: pool && formatXel(settings?.payout_threshold_atomic),
-            unit: units.xel,
+            value: pool && formatAmount(settings?.payout_threshold_atomic),
+            unit: coin.symbol,
           },
           {
             label: payouts.schedule.interval,

@@ -4,7 +4,8 @@ import { type Incentives, useIncentives } from "@/api/incentives";
 import { nodesQuery, poolQuery } from "@/api/queries";
 import { useHasAccounts } from "@/api/service";
 import type { Pool } from "@/api/types";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
+import { adapter } from "@/lib/coin";
 import { rules, schemes } from "@/lib/messages";
 import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { formatDuration } from "@/lib/time";
@@ -94,6 +95,7 @@ function sectionsOf(
   isSingleNode: boolean,
 ): { id: string; title: string; questions: Question[] }[] {
   const { questions, sections } = rules;
+  const { words } = adapter;
   const ask = (id: keyof typeof questions, answer: ReactNode): Question => ({
     id,
     question: questions[id],
@@ -106,14 +108,11 @@ function sectionsOf(
       id: "safety",
       title: sections.safety,
       questions: isSingleNode
-        ? [
-            ask("lostShare", rules.singleNode.lostShare),
-            ask("paidTwice", rules.singleNode.paidTwice),
-          ]
+        ? [ask("lostShare", rules.singleNode.lostShare), ask("paidTwice", words.paidTwiceOnOneNode)]
         : [
             ask("nodeDies", rules.nodeDies),
             ask("lostShare", rules.lostShare),
-            ask("paidTwice", rules.paidTwice),
+            ask("paidTwice", words.paidTwice),
             ask("noMajority", rules.noMajority),
           ],
     },
@@ -123,7 +122,7 @@ function sectionsOf(
       questions: [
         ...(hasAccounts ? [ask("alerts", rules.alerts)] : []),
         ask("stale", rules.stale),
-        ask("late", rules.late),
+        ...(words.late ? [ask("late", words.late.shares)] : []),
         ask("difficulty", rules.difficulty),
         ask("bans", rules.bans),
       ],
@@ -143,7 +142,7 @@ function payQuestions(
   const settings = pool?.settings;
   const window = toNumber(pool?.window.blocks_of_work_max);
   const every = settings ? formatDuration(settings.payout_interval_ms) : "–";
-  const minimum = rules.minimum(formatXel(settings?.payout_threshold_atomic), every);
+  const minimum = rules.minimum(formatAmount(settings?.payout_threshold_atomic), every);
   const fee = rules.networkFee[settings?.network_fee_payer ?? ""] ?? "";
   return [
     ask(
@@ -164,7 +163,7 @@ function payQuestions(
     ),
     ask("choose", rules.choose),
     ask("window", rules.window(window === null ? "–" : formatCount(window))),
-    ask("minimum", `${minimum} ${fee}`),
+    ask("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
     ask("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
     ask("proof", rules.proof),
   ];

@@ -1,6 +1,6 @@
 import { screen } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { PROGRAMS } from "@/lib/programs";
+import { PROGRAMS } from "@/coins/xelis/miners";
 import { renderPage } from "@/testing/render";
 import { CommandPanel } from "./command-panel";
 

@@ -1,7 +1,6 @@
 import { ExternalLink } from "lucide-react";
 import { useState } from "react";
 import type { Connect } from "@/api/types";
-import { flightSheet } from "@/lib/hiveos";
 import { start } from "@/lib/messages";
 import { hiveos } from "@/lib/messages/hiveos";
 import {
@@ -54,8 +53,7 @@ export function CommandPanel({
   const scheme = login.scheme ?? (isOverridden ? defaultScheme : null);
   const line =
     program && endpoint ? program.command(endpoint, { ...login, address, scheme }, backups) : null;
-  const sheet =
-    program && endpoint && flightSheet(program, endpoint, { ...login, scheme }, backups);
+  const sheet = endpoint && program?.hiveOs?.sheet(endpoint, { ...login, scheme }, backups);
   return (
     <Panel
       title={isHiveOs ? hiveos.title : start.command.title}
@@ -72,9 +70,11 @@ export function CommandPanel({
         )
       }
     >
-      <div className="mb-3 flex">
-        <Segmented label={hiveos.system} value={system} options={SYSTEMS} onChange={setSystem} />
-      </div>
+      {program?.hiveOs && (
+        <div className="mb-3 flex">
+          <Segmented label={hiveos.system} value={system} options={SYSTEMS} onChange={setSystem} />
+        </div>
+      )}
       {!program || line === null ? (
         <p className="text-muted">{nodes.length > 0 ? start.notOffered : start.endpoints.none}</p>
       ) : !isHiveOs ? (
@@ -87,7 +87,7 @@ export function CommandPanel({
       ) : sheet ? (
         <FlightSheetFields sheet={sheet} miner={program.name} />
       ) : (
-        <p className="text-muted">{hiveos.unsupported}</p>
+        <p className="text-muted">{program.hiveOs?.unsupported}</p>
       )}
     </Panel>
   );

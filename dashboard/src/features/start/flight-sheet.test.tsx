@@ -1,7 +1,7 @@
 import { fireEvent, render, screen } from "@testing-library/react";
 import type { ComponentProps } from "react";
 import { expect, test } from "vitest";
-import { PROGRAMS } from "@/lib/programs";
+import { PROGRAMS } from "@/coins/xelis/miners";
 import { CommandPanel } from "./command-panel";
 
 type Props = ComponentProps<typeof CommandPanel>;

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import type { FlightSheet } from "@/lib/hiveos";
 import { hiveos as words } from "@/lib/messages/hiveos";
+import type { FlightSheet } from "@/lib/programs";
 import { CopyLine } from "@/ui/copy";
 
 const INSTALLATION_URL = "Installation URL";

@@ -2,6 +2,7 @@ import { getRouteApi } from "@tanstack/react-router";
 import { useIncentives } from "@/api/incentives";
 import { forgetInvitation, useInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
+import { pageUrl } from "@/lib/coin";
 import { start } from "@/lib/messages";
 import { referral as words } from "@/lib/messages/incentives";
 import { useRecentAddresses } from "@/lib/recent";
@@ -38,7 +39,7 @@ export default function StartPage() {
           <SetupForm setup={setup} />
         </Panel>
         {/* The command's height depends on the nodes, and would push down what is below it. */}
-        {setup.connect.isPending || isChecking ? (
+        {setup.connect.isPending || isChecking || !setup.program ? (
           <span className="skeleton h-96 w-full" />
         ) : (
           <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
@@ -67,7 +68,7 @@ export default function StartPage() {
 
 /** This page with what was typed, so that the phone waits for the same first share. */
 function urlOf(address: string | null, code: string | null): string {
-  const url = new URL("/start", location.origin);
+  const url = new URL(pageUrl("/start"));
   if (address !== null) url.searchParams.set("address", address);
   if (code !== null) url.searchParams.set("ref", code);
   return url.href;

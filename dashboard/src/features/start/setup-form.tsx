@@ -1,15 +1,14 @@
 import { ExternalLink } from "lucide-react";
-import { addresses, schemes, start } from "@/lib/messages";
+import { adapter, prefixOf } from "@/lib/coin";
+import { schemes, start } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
-import { PROGRAMS } from "@/lib/programs";
 import { SelectField, TextField } from "@/ui/field";
+import { ForeignAddressLink } from "@/ui/pool/foreign-address";
 import type { Setup } from "./setup";
-
-const WALLETS_URL = "https://xelis.io/resources";
 
 /** Who mines, with what, and where to. */
 export function SetupForm({ setup }: { setup: Setup }) {
-  const { fields, change, errors, nodes } = setup;
+  const { fields, change, errors, nodes, foreign } = setup;
   return (
     <form className="flex flex-col gap-4" onSubmit={(event) => event.preventDefault()}>
       <TextField
@@ -18,20 +17,28 @@ export function SetupForm({ setup }: { setup: Setup }) {
         error={errors.address}
         value={fields.address}
         onChange={(event) => change({ address: event.target.value })}
-        placeholder={addresses.placeholder(setup.prefix ?? "xel")}
+        placeholder={adapter.placeholder(setup.prefix)}
         spellCheck={false}
         autoComplete="off"
         autoCapitalize="none"
         className="font-mono text-sm"
       />
-      <a
-        href={WALLETS_URL}
-        target="_blank"
-        rel="noreferrer"
-        className="link -mt-3 inline-flex min-h-7 w-fit items-center gap-1 text-sm"
-      >
-        {start.getWallet} <ExternalLink size={13} aria-hidden />
-      </a>
+      {foreign && (
+        <ForeignAddressLink
+          coin={foreign.coin}
+          href={`${prefixOf(foreign.coin.name)}/start?address=${foreign.address}`}
+        />
+      )}
+      {adapter.walletsUrl && (
+        <a
+          href={adapter.walletsUrl}
+          target="_blank"
+          rel="noreferrer"
+          className="link -mt-3 inline-flex min-h-7 w-fit items-center gap-1 text-sm"
+        >
+          {start.getWallet} <ExternalLink size={13} aria-hidden />
+        </a>
+      )}
       <TextField
         label={start.worker}
         hint={start.workerHint}
@@ -43,10 +50,10 @@ export function SetupForm({ setup }: { setup: Setup }) {
       />
       <SelectField
         label={start.program}
-        value={fields.programId}
+        value={setup.program?.id ?? ""}
         onChange={(event) => change({ programId: event.target.value })}
       >
-        {PROGRAMS.map((program) => (
+        {setup.programs.map((program) => (
           <option key={program.id} value={program.id}>
             {program.name} · {start.devices[program.device]}
           </option>

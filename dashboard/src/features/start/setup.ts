@@ -2,11 +2,14 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
+import { useCoins } from "@/api/coins";
 import { useLinks } from "@/api/links";
 import { connectQuery, poolQuery } from "@/api/queries";
 import { checkAddress } from "@/lib/address";
-import { addresses, start } from "@/lib/messages";
-import { isWorkerName, type Login, PROGRAMS } from "@/lib/programs";
+import { useCoinPart } from "@/lib/coin-part";
+import { useForeignAddress } from "@/lib/foreign-address";
+import { start } from "@/lib/messages";
+import { isWorkerName, type Login } from "@/lib/programs";
 import { trimmed, typedWhole } from "@/lib/typed";
 
 const DIFFICULTY = /^[1-9]\d{0,11}$/;
@@ -15,7 +18,8 @@ const WORKER = "rig1";
 export type Fields = {
   address: string;
   worker: string;
-  programId: string;
+  /** null is the first program. */
+  programId: string | null;
   /** null is the first node. */
   nodeId: number | null;
   difficulty: string;
@@ -27,7 +31,7 @@ export function useSetup(address: string) {
   const [fields, setFields] = useState<Fields>({
     address,
     worker: WORKER,
-    programId: PROGRAMS[0]?.id ?? "",
+    programId: null,
     nodeId: null,
     difficulty: "",
     scheme: "",
@@ -36,6 +40,8 @@ export function useSetup(address: string) {
   const connect = useQuery(connectQuery);
   const { prefix } = useLinks();
   const check = checkAddress(fields.address, prefix);
+  const foreign = useForeignAddress(fields.address, useCoins());
+  const programs = useCoinPart("miners")?.programs ?? [];
   const nodes = connect.data?.nodes ?? [];
   const hasWorker = isWorkerName(fields.worker);
   const difficulty = typedWhole(fields.difficulty) ?? "";
@@ -50,17 +56,18 @@ export function useSetup(address: string) {
     fields,
     change: (change: Partial<Fields>) => setFields({ ...fields, ...change }),
     errors: {
-      address:
-        check.ok || trimmed(fields.address) === "" ? undefined : addresses.problems[check.problem],
+      address: check.ok || trimmed(fields.address) === "" ? undefined : check.problem,
       worker: hasWorker ? undefined : start.badWorker,
       difficulty:
         hasDifficulty || trimmed(fields.difficulty) === "" ? undefined : start.badDifficulty,
     },
     prefix,
+    foreign,
     connect,
     nodes,
     node: nodes.find((node) => node.id === fields.nodeId) ?? nodes[0],
-    program: PROGRAMS.find((program) => program.id === fields.programId),
+    programs,
+    program: programs.find((program) => program.id === fields.programId) ?? programs[0],
     schemes: pool.data?.settings?.schemes ?? [],
     login,
   };

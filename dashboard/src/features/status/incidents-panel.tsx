@@ -1,7 +1,7 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { incidentsQuery } from "@/api/queries";
 import type { Incident } from "@/api/types";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { LOCALE } from "@/lib/locale";
 import { status } from "@/lib/messages";
 import { formatBasisPoints, formatCount } from "@/lib/number";
@@ -68,7 +68,7 @@ function Row({ incident }: { incident: Incident }) {
 /** The name of a setting ends in its unit. */
 function shown(key: string, value: string): string {
   if (key.endsWith("_bps")) return formatBasisPoints(Number(value));
-  if (key.endsWith("_atomic")) return formatXel(value);
+  if (key.endsWith("_atomic")) return formatAmount(value);
   if (key.endsWith("_ms")) return formatDuration(Number(value));
   if (key.endsWith("_milli")) return (Number(value) / 1_000).toLocaleString(LOCALE);
   const names = value.split(",").map((name) => words.values[name] ?? name.toUpperCase());

@@ -1,5 +1,7 @@
 // The pages of an account.
 
+import { coin } from "@/coins/current";
+
 export const frame = {
   title: "Account",
   tabList: "Account sections",
@@ -41,8 +43,9 @@ export const entry = {
     secured: "Your account has been secured. Log in with your new password.",
   },
   register: "Create an account",
-  registerIntro:
-    "No email address or wallet is required. Your miners continue to log in with your XELIS address.",
+  get registerIntro() {
+    return `No email address or wallet is required. Your miners continue to log in with your ${coin.display_name} address.`;
+  },
   registerClosed: "Registration is currently closed.",
   awaitsApproval:
     "Your account has been created. You can log in once the pool operator approves it.",
@@ -95,7 +98,9 @@ export const followed = {
   followed: "Tracked",
   add: "Track an address",
   addHint: "The address must have at least one accepted share on this pool.",
-  field: "XELIS address",
+  get field() {
+    return `${coin.display_name} address`;
+  },
   follow: "Track",
   settings: "Settings",
   prove: "Prove ownership",

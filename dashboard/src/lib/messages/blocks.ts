@@ -58,8 +58,6 @@ export const blocks = {
   },
   late: {
     title: "Late blocks",
-    intro:
-      "XELIS rewards blocks that arrive a few heights late, so shares on older block templates count in full. This table shows the results by delay.",
     columns: {
       late: "Heights late",
       found: "Found",
@@ -70,7 +68,5 @@ export const blocks = {
   hints: {
     effort:
       "The pool’s work since the previous block, divided by the expected work per block. 100% is average, and lower is luckier. Values above 100% are normal and occur in 37% of rounds.",
-    maturing:
-      "Recent blocks can still be reordered. After 24 heights a block is stable, and its actual reward is credited.",
   },
 } as const;

@@ -1,3 +1,5 @@
+import { coin } from "@/coins/current";
+
 export const calculator = {
   title: "Calculator",
   intro:
@@ -9,7 +11,9 @@ export const calculator = {
   priceIn: (currency: string) => `Price per kWh (${currency})`,
   optional: "optional",
   scheme: "Reward scheme",
-  reward: "Block reward (XEL)",
+  get reward() {
+    return `Block reward (${coin.symbol})`;
+  },
   rewardHint: "The next block’s reward plus average fees. You can enter another value.",
   badNumber: "Enter a number greater than zero.",
   columns: {
@@ -31,7 +35,7 @@ export const calculator = {
   },
   assumes: (difficulty: string, fee: string) =>
     `Based on a network difficulty of ${difficulty} and a fee of ${fee}.`,
-  coinPrice: (price: string) => `Fiat values use the current price of ${price} per XEL.`,
+  coinPrice: (price: string) => `Fiat values use the current price of ${price} per ${coin.symbol}.`,
   noReward: "The block reward is currently unavailable. Enter it manually.",
   chart: "Earnings range",
 } as const;

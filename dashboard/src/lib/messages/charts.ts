@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Range } from "../range";
 
 export const charts = {
@@ -21,5 +22,5 @@ export const charts = {
     `Between ${low} and ${high} over ${span}, ${mean} on average.`,
   average: (mean: string, span: string) => `${mean} on average over ${span}.`,
   blockAt: (height: string) => `Block ${height}`,
-  payoutOf: (amount: string) => `Payout of ${amount} XEL`,
+  payoutOf: (amount: string) => `Payout of ${amount} ${coin.symbol}`,
 } as const;

@@ -1,5 +1,6 @@
 // Words that several pages use.
 
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const language = {
@@ -17,6 +18,7 @@ export const common = {
   loading: "Loading",
   copy: "Copy",
   copied: "Copied",
+  saved: "Saved.",
   copyFailed: "Copy failed",
   close: "Close",
   cancel: "Cancel",
@@ -126,29 +128,27 @@ export const connection = {
   reload: "Reload",
   blockFound: (height: string) => `Block found at height ${height}`,
   payoutSent: (amount: string, payees: number) =>
-    `Payout of ${amount} XEL to ${payees} ${payees === 1 ? "address" : "addresses"} confirmed`,
+    `Payout of ${amount} ${coin.symbol} to ${payees} ${payees === 1 ? "address" : "addresses"} confirmed`,
 } as const;
 
 export const addresses = {
-  label: "Your XELIS address",
+  get label() {
+    return `Your ${coin.display_name} address`;
+  },
   search: "Find a miner by address",
-  placeholder: (prefix: string) => `${prefix}:…`,
   open: "Show miner",
   recent: "Recently viewed",
   clear: "Clear history",
-  problems: {
-    empty: "Enter an address.",
-    no_prefix: "An address starts with xel: (or xet: on test networks).",
-    wrong_network: "This address belongs to a different network than the pool.",
-    upper_case: "An address must be in lower case.",
-    mistyped: "Invalid address: the checksum does not match. Check for typos.",
-    data_too_long: "This integrated address contains more data than the pool supports (280 bytes).",
-    unknown_kind: "Unknown address type.",
-    wrong_length: "This address has the wrong length.",
-    empty_key: "This address has an empty key, so funds sent to it could never be spent.",
-  },
+  empty: "Enter an address.",
   copy: "Copy address",
   anonymous: "anonymous",
+} as const;
+
+export const coins = {
+  label: "Coin",
+  current: (name: string) => `Coin: ${name}`,
+  unknown: "This pool does not mine this coin. Choose one of these:",
+  foreignAddress: (name: string) => `This is a ${name} address. Switch to ${name}.`,
 } as const;
 
 export const qr = {
@@ -157,8 +157,9 @@ export const qr = {
 } as const;
 
 export const units = {
-  xel: "XEL",
-  perDay: "XEL per day",
+  get perDay() {
+    return `${coin.symbol} per day`;
+  },
 } as const;
 
 export const footer = {

@@ -1,4 +1,6 @@
+import { coin } from "@/coins/current";
+
 export const fiat = {
   approximately: (value: string) => `≈ ${value}`,
-  rate: (price: string) => `1 XEL = ${price}`,
+  rate: (price: string) => `1 ${coin.symbol} = ${price}`,
 } as const;

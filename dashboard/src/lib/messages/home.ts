@@ -1,5 +1,7 @@
+import { coin } from "@/coins/current";
+
 export const home = {
-  title: (pool: string) => `Mine XELIS with ${pool}`,
+  title: (pool: string) => `Mine ${coin.display_name} with ${pool}`,
   intro:
     "Point your miner at the pool and get paid automatically to your own wallet. No registration is required, and you can verify every reward.",
   offer: {
@@ -54,8 +56,9 @@ export const home = {
   },
   connect: {
     title: "Connect",
-    intro:
-      "Connect any XELIS miner and use your address as the username. No registration is required.",
+    get intro() {
+      return `Connect any ${coin.display_name} miner and use your address as the username. No registration is required.`;
+    },
     more: "Miner setup",
     user: "Username",
     example: "YOUR_ADDRESS.rig1",

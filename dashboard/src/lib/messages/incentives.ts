@@ -1,5 +1,7 @@
 // Fee tiers, referrals and bonuses, which not every pool has.
 
+import { coin } from "@/coins/current";
+
 const days = (count: number) => `${count} ${count === 1 ? "day" : "days"}`;
 const activeDays = (count: number) => `${count} active ${count === 1 ? "day" : "days"}`;
 
@@ -72,7 +74,8 @@ export const bonus = {
     `You need ${days(count)} on which you mined at least half of your own daily average for the period.`,
   filled: (part: string) => `The bonus pool receives ${part} of the fees after rebates.`,
   filledByOperator: "The operator funds the bonus pool.",
-  minimum: (amount: string) => `A bonus pool below ${amount} XEL rolls over to the next period.`,
+  minimum: (amount: string) =>
+    `A bonus pool below ${amount} ${coin.symbol} rolls over to the next period.`,
   excluded: "Addresses on hold and the pool’s own address are not eligible.",
   all: "Current and past bonuses",
   progress: "Bonus progress",
@@ -96,7 +99,7 @@ export const bonus = {
   markWork: (part: string) => `Minimum work (${part} of total)`,
   sharedWork: "Total qualifying work",
   rest: "Remaining in bonus pool",
-  tooSmall: (amount: string) => `The bonus pool was below the minimum of ${amount} XEL`,
+  tooSmall: (amount: string) => `The bonus pool was below the minimum of ${amount} ${coin.symbol}`,
   nobody: "No addresses qualified",
   noneListed: "No addresses to show",
 } as const;
@@ -127,9 +130,9 @@ export const referral = {
   which: "Apply to address",
   tooLate: "This address is no longer eligible for a referral code.",
   bound: (day: string, amount: string) =>
-    `Referral active until ${day}. Your referrer has earned ${amount} XEL.`,
+    `Referral active until ${day}. Your referrer has earned ${amount} ${coin.symbol}.`,
   wasBound: (day: string, amount: string) =>
-    `Referral ended on ${day}. Your referrer earned ${amount} XEL.`,
+    `Referral ended on ${day}. Your referrer earned ${amount} ${coin.symbol}.`,
   bring: "Refer other miners",
   terms: (part: string, count: number) =>
     `You earn ${part} of the fees that each referred miner pays after rebates, for ${days(count)}.`,

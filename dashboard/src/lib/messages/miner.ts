@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const miner = {
@@ -27,17 +28,13 @@ export const miner = {
     active: (active: number, offline: number) =>
       offline > 0 ? `${active} online, ${offline} offline` : `${active} online`,
     workers: "Workers",
-    balance: "Balance",
     balanceHint:
       "Your confirmed earnings. The balance is included in the next payout once it reaches the minimum payout.",
     toMinimum: (percent: string) => `${percent} of the minimum`,
     due: "due in the next payout",
-    debt: (amount: string) => `${amount} XEL overpaid, withheld from earnings`,
-    immature: "Immature",
+    debt: (amount: string) => `${amount} ${coin.symbol} overpaid, withheld from earnings`,
     immatureHint:
       "Your rewards from blocks that could still be orphaned. They are added to your balance once the blocks are stable.",
-    inFlight: (amount: string) => `${amount} pending`,
-    paid: "Paid",
     window: (percent: string) => `${percent} of the window`,
     now: "Estimated next-block reward",
     nowHint:
@@ -70,7 +67,7 @@ export const miner = {
   payouts: {
     empty: "No payouts yet",
     emptyText: (missing: string) =>
-      `This address needs ${missing} XEL more to reach the minimum payout.`,
+      `This address needs ${missing} ${coin.symbol} more to reach the minimum payout.`,
     amount: "Received",
   },
   rewards: {

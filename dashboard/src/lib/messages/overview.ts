@@ -10,6 +10,7 @@ export const overview = {
   earningsNote: "Mining rewards, rebates and bonuses credited each day (UTC).",
   payouts: "Recent payouts",
   payoutsNote: "Each address’s page lists all of its payouts.",
+  otherCoins: "This account also has addresses in:",
   noPayouts: "No payouts yet",
   noPayoutsText: "An address is paid once its balance reaches the minimum payout.",
 } as const;

@@ -1,3 +1,5 @@
+import { coin } from "@/coins/current";
+
 export const fees = {
   title: "Pool fees",
   available: "Available",
@@ -25,7 +27,9 @@ export const recipients = {
 
 export const income = {
   title: "Income",
-  note: "Amounts are in XEL, by UTC day. Blocks count on the day on which they settle.",
+  get note() {
+    return `Amounts are in ${coin.symbol}, by UTC day. Blocks count on the day on which they settle.`;
+  },
   period: "Period",
   periods: [
     ["7", "7 days"],
@@ -46,7 +50,7 @@ export const income = {
     network_fees_atomic: "Network fees",
     net_atomic: "Net income",
   },
-  summary: (xel: string) => `Net income in this period: ${xel} XEL.`,
+  summary: (amount: string) => `Net income in this period: ${amount} ${coin.symbol}.`,
   empty: "No income in this period.",
 } as const;
 

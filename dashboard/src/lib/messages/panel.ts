@@ -1,5 +1,7 @@
 // Words of the admin panel.
 
+import { coin } from "@/coins/current";
+
 const count = (number: number, one: string) => `${number} ${one}${number === 1 ? "" : "s"}`;
 
 export const frame = {
@@ -115,7 +117,8 @@ export const payouts = {
     abandoned: "Abandoned",
   },
   waits: "Awaiting approval",
-  sum: (xel: string, payees: number) => `${xel} XEL to ${count(payees, "recipient")}`,
+  sum: (amount: string, payees: number) =>
+    `${amount} ${coin.symbol} to ${count(payees, "recipient")}`,
   approvals: (given: number, needed: number) => `${given} of ${count(needed, "approval")}`,
   approvedBy: "Approved by",
   another: "A second operator must also approve.",
@@ -179,7 +182,9 @@ export const miners = {
   threshold: "Minimum payout",
   scheme: "Scheme",
   poolDefault: "Pool default",
-  ownThreshold: "Minimum payout (XEL)",
+  get ownThreshold() {
+    return `Minimum payout (${coin.symbol})`;
+  },
   thresholdHint: "Leave empty to use the pool default.",
   setTerms: "Edit payout settings",
   accounts: "Accounts with this address",
@@ -325,7 +330,9 @@ export const money = {
   allowDebt: "Record any amount above the balance as debt",
   from: "From",
   to: "To",
-  amount: "Amount (XEL)",
+  get amount() {
+    return `Amount (${coin.symbol})`;
+  },
   strays: "Stray blocks",
   straysNote: "Blocks that paid the pool wallet but are not recorded in the ledger.",
   noStrays: "No stray blocks.",
@@ -342,7 +349,8 @@ export const money = {
   minedAt: "Mined",
   weightsAt: "Weights as of",
   credited: (number: number) => `Credited to ${count(number, "miner")}`,
-  alreadyPaid: (xel: string) => `${xel} XEL of this was already paid before the restore`,
+  alreadyPaid: (amount: string) =>
+    `${amount} ${coin.symbol} of this was already paid before the restore`,
   confirm: {
     label: "Confirm a block",
     text: "Use this for a block that cannot settle because only one daemon has confirmed its fees. Enter the total reward, including fees, from an independent source.",
@@ -409,7 +417,9 @@ export const incentives = {
     hint: "With fewer than 3 days, hashrate rented for one day can also qualify.",
   },
   potMin: {
-    label: "Minimum bonus pool (XEL)",
+    get label() {
+      return `Minimum bonus pool (${coin.symbol})`;
+    },
     hint: "A smaller bonus pool rolls over to the next period.",
   },
   cost: "Estimated cost over the last 30 full days",

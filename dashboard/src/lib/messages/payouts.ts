@@ -1,9 +1,8 @@
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const payouts = {
   title: "Payouts",
-  intro:
-    "Each payout is signed and stored on a majority of the nodes before it is sent. It uses a nonce that the blockchain executes only once, so it is paid exactly once even if a node fails.",
   schedule: {
     title: "Schedule",
     threshold: "Minimum payout",
@@ -56,18 +55,10 @@ export const payouts = {
     fee: "Network fee",
     confirmations: "Confirmations",
   },
-  states: /* @__PURE__ */ byCode({
-    reserved: "Signing",
-    signed: "Sending",
-    confirmed: "Confirmed",
-    released: "Cancelled",
-    abandoned: "Abandoned",
-  }),
-  approval: "Awaiting approval",
   number: (id: string) => `#${id}`,
   empty: {
     title: "No payouts yet",
     text: (minimum: string) =>
-      `Balances of ${minimum} XEL or more are paid automatically. Payouts start after the first block is credited.`,
+      `Balances of ${minimum} ${coin.symbol} or more are paid automatically. Payouts start after the first block is credited.`,
   },
 } as const;

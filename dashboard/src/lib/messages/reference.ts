@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const reference = {
@@ -8,13 +9,15 @@ export const reference = {
   base: "Base URL",
   conventions: {
     title: "Conventions",
-    items: [
-      "Amounts (_atomic) are decimal strings in atomic units: 1 XEL is 100000000. Work and difficulty are also decimal strings, because they do not fit in a float.",
-      "Timestamps (_ms) are milliseconds since the Unix epoch. Hashes are 64 hex digits. Ratios are decimal strings, rounded down.",
-      "Every response includes the log index at which it was read (the index field and the x-raftpool-index header). Pass it to another node as min_index= to make that node wait until it has caught up.",
-      "To paginate, pass next_before as ?before= for lists sorted by time, and next_after as ?after= for lists sorted by name.",
-      "Errors use application/problem+json, with a machine-readable code and a human-readable detail.",
-    ],
+    get items() {
+      return [
+        `Amounts (_atomic) are decimal strings in atomic units: 1 ${coin.symbol} is ${10n ** BigInt(coin.decimals)}. Work and difficulty are also decimal strings, because they do not fit in a float.`,
+        "Timestamps (_ms) are milliseconds since the Unix epoch. Hashes are 64 hex digits. Ratios are decimal strings, rounded down.",
+        "Every response includes the log index at which it was read (the index field and the x-raftpool-index header). Pass it to another node as min_index= to make that node wait until it has caught up.",
+        "To paginate, pass next_before as ?before= for lists sorted by time, and next_after as ?after= for lists sorted by name.",
+        "Errors use application/problem+json, with a machine-readable code and a human-readable detail.",
+      ];
+    },
   },
   events: {
     title: "Live events",

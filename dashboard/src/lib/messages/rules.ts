@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const rules = {
@@ -38,7 +39,7 @@ export const rules = {
   window: (size: string) =>
     `PPLNS splits each block reward over the most recent work, up to the expected work of ${size} blocks. Until the window is full, the reward is split over the work that it contains. Each miner’s weight is fixed when the block is found, so pool hopping gives no advantage.`,
   minimum: (amount: string, every: string) =>
-    `You are included in the next payout once your balance reaches ${amount} XEL. Payouts are sent at most once every ${every}. Balances never expire.`,
+    `You are included in the next payout once your balance reaches ${amount} ${coin.symbol}. Payouts are sent at most once every ${every}. Balances never expire.`,
   networkFee: /* @__PURE__ */ byCode({
     miners: "The network fee of a payout is split among its recipients.",
     pool: "The pool pays the network fee.",
@@ -51,19 +52,14 @@ export const rules = {
     "Your miner reconnects to another node within seconds. It keeps its difficulty and reputation, and is not penalised. Configure your miner with the addresses of two nodes. This site gets its data from another node automatically. If you cannot reload it, open it on another node.",
   lostShare:
     "No. The pool accepts a share only after a majority of the nodes has written it to disk. An accepted share is credited even if a node fails afterwards.",
-  paidTwice:
-    "No. The signed transaction is stored on a majority of the nodes before it is sent, and it uses a nonce that the blockchain executes only once. After a failover, the new leader continues with the same transaction.",
   singleNode: {
     lostShare:
       "The pool accepts a share only after writing it to disk, so an accepted share is credited even if the pool restarts.",
-    paidTwice:
-      "No. The signed transaction is stored before it is sent, and it uses a nonce that the blockchain executes only once.",
   },
   noMajority:
     "Miners keep receiving jobs, but shares are rejected with an explanation until a majority of the nodes is back online. The pool never accepts a share that it has not stored.",
   stale:
     "Stale shares are for expired jobs and are usually caused by a slow connection. Duplicate shares were already submitted. Low-difficulty shares point to a misconfigured or overclocked device. The worker’s page shows a count for each reason.",
-  late: "Yes. A share up to three heights late counts in full, because XELIS also rewards late blocks.",
   difficulty:
     "The pool adjusts the difficulty to your hashrate, so that each worker submits a share every few seconds. It is the same on every node. For a fixed difficulty, add d=5000 (or another value) to the password.",
   bans: "If most of a worker’s shares are invalid, it is banned for ten minutes and receives the reason. Stale shares and shares lost in a failover never count towards a ban.",

@@ -1,3 +1,5 @@
+import { coin } from "@/coins/current";
+
 export const settings = {
   proof: {
     title: "Do you own this address?",
@@ -30,7 +32,6 @@ export const settings = {
   change: {
     save: "Save",
     saving: "Saving…",
-    saved: "Saved.",
     unknown:
       "The pool did not confirm the change, so the outcome is unknown. Wait a moment and check before trying again.",
     readAgain: "The settings were reloaded and show the current values.",
@@ -39,11 +40,13 @@ export const settings = {
   threshold: {
     title: "Minimum payout",
     text: "Your balance is paid once it reaches this amount. A higher minimum means fewer payouts and lower total network fees.",
-    label: "Minimum payout (XEL)",
-    own: (amount: string) => `Current: ${amount} XEL (custom).`,
-    pool: (amount: string) => `Current: ${amount} XEL (pool default).`,
+    get label() {
+      return `Minimum payout (${coin.symbol})`;
+    },
+    own: (amount: string) => `Current: ${amount} ${coin.symbol} (custom).`,
+    pool: (amount: string) => `Current: ${amount} ${coin.symbol} (pool default).`,
     bad: "Enter an amount such as 2.5, with at most 8 decimal places.",
-    low: (amount: string) => `Enter at least the pool’s minimum of ${amount} XEL.`,
+    low: (amount: string) => `Enter at least the pool’s minimum of ${amount} ${coin.symbol}.`,
     fee: (percent: string) =>
       `Based on the last payout, the network fee is about ${percent} of this amount.`,
     poolPays: "The pool pays the network fee for any amount.",
@@ -126,8 +129,6 @@ export const settings = {
     passwordHint:
       "You can combine it with other options, separated by commas: d=5000,rpt_… Use a TLS connection if possible.",
     copyPassword: "Copy password",
-    getwork: "Worker name for the official miner, which has no password option",
-    copyGetwork: "Copy worker name",
     done: "I have copied it",
   },
   labels: {

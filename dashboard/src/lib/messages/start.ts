@@ -1,4 +1,4 @@
-import { byCode } from "../translation";
+import { coin } from "@/coins/current";
 
 export const start = {
   title: "Start mining",
@@ -12,16 +12,20 @@ export const start = {
     system: "System",
   },
   form: "Miner setup",
-  address: "Your XELIS address",
-  addressHint:
-    "Copy it from your XELIS wallet. It receives your payouts and identifies your miner page.",
-  getWallet: "Get a XELIS wallet",
+  get address() {
+    return `Your ${coin.display_name} address`;
+  },
+  get addressHint() {
+    return `Copy it from your ${coin.display_name} wallet. It receives your payouts and identifies your miner page.`;
+  },
+  get getWallet() {
+    return `Get a ${coin.display_name} wallet`;
+  },
   worker: "Worker name",
   workerHint: "Choose any name to identify this rig.",
   badWorker: "Use up to 32 letters, digits, dashes or underscores.",
   program: "Mining software",
   devices: { cpu: "CPU", gpu: "GPU", both: "CPU and GPU" },
-  official: (program: string) => `${program} (official)`,
   node: "Primary node",
   anyNode: (id: number) => `Node ${id}`,
   difficulty: "Fixed difficulty",
@@ -53,7 +57,6 @@ export const start = {
       difficulty: "Starting difficulty",
       scheme: "Scheme",
     },
-    protocols: /* @__PURE__ */ byCode({ stratum: "Stratum", xatum: "Xatum", getwork: "getwork" }),
     tls: "TLS",
     copy: "Copy address",
     none: "The pool has not published its connection details. Contact the pool operator.",

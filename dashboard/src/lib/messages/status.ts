@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import { byCode } from "../translation";
 
 export const status = {
@@ -90,7 +91,9 @@ export const status = {
       pps_fee_bps: "PPS fee",
       fpps_fee_bps: "FPPS fee",
       pplns_window_milli: "PPLNS window (blocks)",
-      payout_threshold_atomic: "Minimum payout (XEL)",
+      get payout_threshold_atomic() {
+        return `Minimum payout (${coin.symbol})`;
+      },
       payout_interval_ms: "Payout interval",
       network_fee_payer: "Network fee paid by",
       incentives: "Rebates, referrals or bonus",

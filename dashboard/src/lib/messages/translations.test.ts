@@ -19,7 +19,18 @@ function flatten(messages: object): Map<string, Message> {
   return new Map(exported.flatMap(below));
 }
 
-const originals = flatten(english);
+const OF_COINS = import.meta.glob<object>("../../coins/*/messages/**/*.ts", { eager: true });
+
+/** The messages of the site and of every coin's folder. `folder` is empty for English. */
+function withCoins(messages: object, folder: string): Map<string, Message> {
+  const files = Object.entries(OF_COINS).flatMap(([file, exports]) => {
+    const [, coin, language, name] = /coins\/(.+)\/messages\/(.*?)\/?([^/]+)$/.exec(file) ?? [];
+    return language === folder ? [[`${coin}/${name}`, exports]] : [];
+  });
+  return flatten({ ...messages, ...Object.fromEntries(files) });
+}
+
+const originals = withCoins(english, "");
 
 /** Distinct arguments that take each plural form, and the branches for zero and one. */
 const ARGUMENTS = [
@@ -38,6 +49,7 @@ const textOf = (message: Message | undefined, values: number[]) =>
 
 test("every language and every file of the miners' site is compared", () => {
   expect(["en", ...Object.keys(TRANSLATIONS)]).toEqual(Object.keys(languages));
+  expect([...originals.keys()]).toContain("xelis/common.ts.words.maturing");
   const files = import.meta.glob<object>(["./*.ts", "!./panel*", "!./*.test.ts"], { eager: true });
   const exported = new Set(Object.values(files).flatMap((file) => Object.keys(file)));
   expect(exported).toEqual(new Set(Object.keys(english)));
@@ -58,7 +70,7 @@ test("the types find missing keys, surplus keys and other parameters", () => {
 });
 
 describe.each(Object.entries(TRANSLATIONS))("%s", (tag, messages) => {
-  const translated = flatten(messages);
+  const translated = withCoins(messages, tag);
 
   test("has its own tag, and the English keys in their order", () => {
     expect(messages.language.tag).toBe(tag);

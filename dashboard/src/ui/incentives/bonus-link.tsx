@@ -1,16 +1,14 @@
 import { Link } from "@tanstack/react-router";
 import type { AnnouncedBonus, PastBonus } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { atomicPerCoin, formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { bonus as words } from "@/lib/messages/incentives";
 import { formatDays, formatDuration } from "@/lib/time";
 import { useNow } from "../when";
 
-/** 0.01 XEL, the smallest amount that the link can show. */
-const ADVERTISED_MIN_ATOMIC = 1_000_000n;
-
+/** A hundredth of a coin is the smallest amount that the link can show. */
 export function isWorthAdvertising({ pot_atomic }: AnnouncedBonus): boolean {
-  return BigInt(pot_atomic) >= ADVERTISED_MIN_ATOMIC;
+  return BigInt(pot_atomic) * 100n >= atomicPerCoin();
 }
 
 /** The coming bonus in one line, with its pot and a countdown. */
@@ -18,7 +16,7 @@ export function BonusLink({ bonus, className }: { bonus: AnnouncedBonus; classNa
   const left_ms = bonus.ends_at_ms - useNow();
   const isEnough = BigInt(bonus.pot_atomic) >= BigInt(bonus.rules.pot_min_atomic);
   const countdown = (isEnough ? words.sharedIn : words.endsIn)(formatDuration(left_ms));
-  const pot = `${formatXel(bonus.pot_atomic, { digits: 2 })} ${units.xel}`;
+  const pot = `${formatAmount(bonus.pot_atomic, { digits: 2 })} ${coin.symbol}`;
   return (
     <Link to="/bonus" className={className}>
       {`${words.names[bonus.rules.period]}: ${pot}, ${left_ms > 0 ? countdown : words.due}`}

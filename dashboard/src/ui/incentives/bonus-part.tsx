@@ -1,8 +1,8 @@
 import type { PastBonus } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { bonus as words } from "@/lib/messages/incentives";
 import { formatExactly } from "@/lib/number";
-import { Xel } from "../pool/xel";
+import { Amount } from "../pool/amount";
 import type { ColumnOf } from "../rows";
 
 /** One address's part of a bonus, with every digit that it was computed from. */
@@ -11,7 +11,7 @@ export const PART_COLUMNS: ColumnOf<{ bonus: PastBonus; work: string; amount_ato
     name: words.computation,
     isNumber: true,
     cell: ({ bonus, work }) =>
-      `${formatXel(bonus.pot_atomic)} × ${formatExactly(work)} / ${formatExactly(bonus.shared_work)}`,
+      `${formatAmount(bonus.pot_atomic)} × ${formatExactly(work)} / ${formatExactly(bonus.shared_work)}`,
   },
-  { name: words.amount, isNumber: true, cell: (part) => <Xel atomic={part.amount_atomic} /> },
+  { name: words.amount, isNumber: true, cell: (part) => <Amount atomic={part.amount_atomic} /> },
 ];

@@ -1,10 +1,11 @@
 import type { DayCredit, FullCredit } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { tiers, credits as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatHashrate } from "@/lib/number";
 import { formatDay } from "@/lib/time";
 import { Empty } from "../panel";
-import { Xel } from "../pool/xel";
+import { Amount } from "../pool/amount";
 import { type ColumnOf, type Paged, PagedRows } from "../rows";
 
 type Credit = DayCredit & Partial<FullCredit>;
@@ -19,7 +20,11 @@ const COLUMNS: ColumnOf<Credit>[] = [
         : words.standingOf(formatHashrate(hashrate), loyal_days),
   },
   { name: words.computation, isNumber: true, cell: (credit) => <Computation {...credit} /> },
-  { name: tiers.rebate, isNumber: true, cell: (credit) => <Xel atomic={credit.rebate_atomic} /> },
+  {
+    name: tiers.rebate,
+    isNumber: true,
+    cell: (credit) => <Amount atomic={credit.rebate_atomic} />,
+  },
 ];
 
 /** Columns that most miners have nothing in. */
@@ -36,7 +41,7 @@ export function CreditsTable({ query }: { query: Paged<Credit> }) {
   const more = used.map(([field, name]) => ({
     name,
     isNumber: true,
-    cell: (credit: Credit) => <Xel atomic={credit[field] ?? "0"} />,
+    cell: (credit: Credit) => <Amount atomic={credit[field] ?? "0"} />,
   }));
   const empty = <Empty title={words.empty}>{words.emptyText}</Empty>;
   return <PagedRows query={query} columns={[...COLUMNS, ...more]} empty={empty} />;
@@ -46,10 +51,10 @@ function Computation({ fee_atomic, rebate_bps, set_aside_atomic }: Credit) {
   const isCapped = (BigInt(fee_atomic) * BigInt(rebate_bps)) / 10_000n > BigInt(set_aside_atomic);
   return (
     <span>
-      {`${formatXel(fee_atomic, { digits: 8 })} × ${formatBasisPoints(rebate_bps)}`}
+      {`${formatAmount(fee_atomic, { digits: coin.decimals })} × ${formatBasisPoints(rebate_bps)}`}
       {isCapped && (
         <span className="block text-sm text-muted">
-          {words.capped(formatXel(set_aside_atomic, { digits: 8 }))}
+          {words.capped(formatAmount(set_aside_atomic, { digits: coin.decimals }))}
         </span>
       )}
     </span>

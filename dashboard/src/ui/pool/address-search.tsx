@@ -1,22 +1,34 @@
 import { useNavigate } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
 import { type FormEvent, useState } from "react";
-import { type AddressPrefix, checkAddress, shortAddress } from "@/lib/address";
+import { checkAddress, shortAddress } from "@/lib/address";
+import { adapter, type Coin, prefixOf } from "@/lib/coin";
+import { useForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
 import { forgetAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
+import { ForeignAddressLink } from "./foreign-address";
 
 /** Takes an address to its page, after the browser has checked it; remembers the last five. */
-export function AddressSearch({ prefix }: { prefix: AddressPrefix | undefined }) {
+export function AddressSearch({
+  prefix,
+  coins = [],
+}: {
+  prefix: string | undefined;
+  coins?: readonly Coin[];
+}) {
   const [typed, setTyped] = useState("");
   const [problem, setProblem] = useState<string | null>(null);
   const recent = useRecentAddresses();
   const navigate = useNavigate();
+  const foreign = useForeignAddress(typed, coins);
+  const elsewhere = foreign && `${prefixOf(foreign.coin.name)}/miner/${foreign.address}`;
   const submit = (event: FormEvent) => {
     event.preventDefault();
+    if (elsewhere) return location.assign(elsewhere);
     const check = checkAddress(typed, prefix);
-    if (!check.ok) return setProblem(addresses.problems[check.problem]);
+    if (!check.ok) return setProblem(check.problem);
     void navigate({ to: "/miner/$address", params: { address: check.address } });
   };
   const open = (address: string) => navigate({ to: "/miner/$address", params: { address } });
@@ -32,7 +44,7 @@ export function AddressSearch({ prefix }: { prefix: AddressPrefix | undefined })
               setProblem(null);
             }}
             error={problem}
-            placeholder={addresses.placeholder(prefix ?? "xel")}
+            placeholder={adapter.placeholder(prefix)}
             spellCheck={false}
             autoComplete="off"
             autoCapitalize="none"
@@ -44,6 +56,7 @@ export function AddressSearch({ prefix }: { prefix: AddressPrefix | undefined })
           {addresses.open} <ArrowRight size={15} aria-hidden />
         </Button>
       </div>
+      {elsewhere && <ForeignAddressLink coin={foreign.coin} href={elsewhere} />}
       {recent.length > 0 && (
         <div className="mt-2.5 flex flex-wrap items-center gap-x-3 gap-y-1 text-sm">
           <span className="text-muted">{addresses.recent}</span>

@@ -1,6 +1,7 @@
 import type { Block } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { blocks, schemes, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { blocks, schemes } from "@/lib/messages";
 import { formatCount, formatPercent, toNumber } from "@/lib/number";
 import { State } from "../badge";
 import { cx } from "../cx";
@@ -131,7 +132,7 @@ function Reward({ block }: { block: Block }) {
       title={isExpected ? blocks.expected : undefined}
     >
       {isExpected && "≈ "}
-      {formatXel(amount, { digits: 4 })} <span className="text-muted">{units.xel}</span>
+      {formatAmount(amount, { digits: 4 })} <span className="text-muted">{coin.symbol}</span>
     </span>
   );
 }

@@ -1,5 +1,6 @@
 import type { UseQueryResult } from "@tanstack/react-query";
 import type { Connect } from "@/api/types";
+import { adapter } from "@/lib/coin";
 import { schemes, start } from "@/lib/messages";
 import { formatScaled } from "@/lib/number";
 import { endpointsOf, hostPort } from "@/lib/programs";
@@ -48,7 +49,7 @@ export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
                     </td>
                     <td data-label={columns.protocol}>
                       <span className="inline-flex items-center gap-2">
-                        {start.endpoints.protocols[endpoint.protocol] ?? endpoint.protocol}
+                        {adapter.protocols[endpoint.protocol] ?? endpoint.protocol}
                         {endpoint.is_tls && <Tag>{start.endpoints.tls}</Tag>}
                       </span>
                     </td>

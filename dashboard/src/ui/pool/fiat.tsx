@@ -1,4 +1,4 @@
-import { toXel } from "@/lib/amount";
+import { toCoins } from "@/lib/amount";
 import { currentPrice, formatFiat, formatPrice, type Price, toFiat } from "@/lib/fiat";
 import { fiat } from "@/lib/messages/fiat";
 import { cx } from "../cx";
@@ -21,7 +21,7 @@ export function Fiat({
       title={fiat.rate(formatPrice(current))}
       className={cx("whitespace-nowrap text-[0.82rem] text-muted", className)}
     >
-      {fiat.approximately(formatFiat(toFiat(toXel(atomic), current), current.currency))}
+      {fiat.approximately(formatFiat(toFiat(toCoins(atomic), current), current.currency))}
     </span>
   );
 }

@@ -1,28 +1,28 @@
 // A miner's funds, defined once for the miner page and for accounts.
 
 import type { Miner } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { miner, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { funds as words } from "@/lib/messages/funds";
 import type { StatValue } from "../stat";
 
 type Field = "balance_atomic" | "immature_atomic" | "in_flight_atomic" | "paid_atomic";
 
 /** The funds of one or more addresses. `pending` is what open payouts hold, or empty if nothing. */
 export function fundsOf(miners: readonly Pick<Miner, Field>[] | undefined) {
-  const { cards } = miner;
   const sum = (field: Field) => miners?.reduce((all, one) => all + BigInt(one[field]), 0n);
   const stat = (label: string, field: Field, note = ""): StatValue => ({
     label,
-    value: miners && formatXel(sum(field), { digits: 4 }),
-    unit: units.xel,
+    value: miners && formatAmount(sum(field), { digits: 4 }),
+    unit: coin.symbol,
     note,
   });
   const inFlight = sum("in_flight_atomic");
-  const pending = inFlight ? cards.inFlight(formatXel(inFlight, { digits: 4 })) : "";
+  const pending = inFlight ? words.inFlight(formatAmount(inFlight, { digits: 4 })) : "";
   return {
-    balance: stat(cards.balance, "balance_atomic"),
-    immature: stat(cards.immature, "immature_atomic"),
-    paid: stat(cards.paid, "paid_atomic", pending),
+    balance: stat(words.balance, "balance_atomic"),
+    immature: stat(words.immature, "immature_atomic"),
+    paid: stat(words.paid, "paid_atomic", pending),
     pending,
   };
 }

@@ -1,20 +1,13 @@
 import type { ReactNode } from "react";
 import type { Payout } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { payouts, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { payouts } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
-import { State, type Tone } from "../badge";
 import { TableHead } from "../table-head";
 import { When } from "../when";
 import { Hash } from "./hash";
-
-const TONES: Record<string, Tone> = {
-  reserved: "busy",
-  signed: "busy",
-  confirmed: "good",
-  released: "off",
-  abandoned: "bad",
-};
+import { PayoutState } from "./payout-state";
 
 /** Payouts, newest first. `amount` says what to show of one; without it, all that is sent. */
 export function PayoutsTable({
@@ -64,10 +57,10 @@ export function PayoutsTable({
             </td>
             <Amount label={columns.payees}>{formatCount(payout.payees)}</Amount>
             <Amount label={columns.amount}>
-              {formatXel(amount(payout), { digits: 4 })}{" "}
-              <span className="text-muted">{units.xel}</span>
+              {formatAmount(amount(payout), { digits: 4 })}{" "}
+              <span className="text-muted">{coin.symbol}</span>
             </Amount>
-            <Amount label={columns.fee}>{formatXel(payout.fee_atomic, { digits: 5 })}</Amount>
+            <Amount label={columns.fee}>{formatAmount(payout.fee_atomic, { digits: 5 })}</Amount>
             <Amount label={columns.confirmations}>
               {formatCount(confirmationsOf(payout, top))}
             </Amount>
@@ -96,16 +89,5 @@ function Amount({ label, children }: { label: string; children: ReactNode }) {
     <td data-label={label} data-align="right" className="whitespace-nowrap">
       <span>{children}</span>
     </td>
-  );
-}
-
-export function PayoutState({ payout }: { payout: Payout }) {
-  if (payout.awaits_approval) return <State tone="warn">{payouts.approval}</State>;
-  return (
-    <span title={payout.release_reason ?? undefined}>
-      <State tone={TONES[payout.status] ?? "none"}>
-        {payouts.states[payout.status] ?? payout.status}
-      </State>
-    </span>
   );
 }

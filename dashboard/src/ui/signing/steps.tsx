@@ -1,15 +1,16 @@
 import { type FormEvent, type ReactNode, useState } from "react";
 import { poolNow } from "@/lib/clock";
+import type { Signing } from "@/lib/coin";
+import { useCoinPart } from "@/lib/coin-part";
 import { signing as words } from "@/lib/messages";
-import { checkSignature, type SignatureCheck, signCommand } from "@/lib/signing";
 import { formatMinutes } from "@/lib/time";
+import { trimmed } from "@/lib/typed";
 import { Button } from "../button";
 import { CopyLine } from "../copy";
 import { TextField } from "../field";
-import { Problem } from "../form";
+import { RowsSkeleton } from "../panel";
 import { Step } from "../step";
 import { useNow } from "../when";
-import { WalletButton } from "./wallet-button";
 
 /** What takes the signature to the pool. */
 type Proving = {
@@ -19,7 +20,7 @@ type Proving = {
   reset?: () => void;
 };
 
-/** From a text to its signature: by the wallet on this device, or by the command line. */
+/** From a text to its signature, in the ways that the coin's wallets offer. */
 export function SigningSteps({
   challenge,
   action,
@@ -33,6 +34,7 @@ export function SigningSteps({
   /** What is to be chosen before signing, in either way. */
   children?: ReactNode;
 }) {
+  const signing = useCoinPart("signing");
   // A refusal stands where its signature came from.
   const [way, setWay] = useState<"wallet" | "pasted">("pasted");
   const by = (taken: typeof way) => (signature: string) => {
@@ -44,6 +46,7 @@ export function SigningSteps({
     run: by("pasted"),
     error: way === "pasted" ? action.error : undefined,
   };
+  if (!signing) return <RowsSkeleton rows={5} cells={1} />;
   return (
     <div className="flex max-w-[52rem] flex-col gap-6">
       <Step title={words.text_step}>
@@ -52,19 +55,12 @@ export function SigningSteps({
           {words.text_check} <Holds ends_at_ms={challenge.expires_at_ms} />
         </p>
       </Step>
-      <Step title={words.sign_step}>
-        <div className="flex flex-col gap-2">
-          {children}
-          <WalletButton text={challenge.text} onSigned={by("wallet")} />
-          <Problem>{way === "wallet" && action.error}</Problem>
-        </div>
-      </Step>
-      <Step title={words.command_step}>
-        <p className="mb-2 text-sm text-muted">{words.sign_how}</p>
-        <CopyLine text={signCommand(challenge.text)} label={words.copyCommand} wrap />
-        <p className="mt-1.5 mb-3 text-sm text-muted">{words.sign_shell}</p>
-        <SignatureForm action={pasted} submit={submit} />
-      </Step>
+      <signing.Steps
+        text={challenge.text}
+        options={children}
+        form={<SignatureForm signing={signing} action={pasted} submit={submit} />}
+        wallet={{ onSigned: by("wallet"), error: way === "wallet" ? action.error : undefined }}
+      />
     </div>
   );
 }
@@ -77,10 +73,21 @@ function Holds({ ends_at_ms }: { ends_at_ms: number }) {
   return <>{words.holds(formatMinutes(left_ms))}</>;
 }
 
-function SignatureForm({ action, submit }: { action: Proving; submit: string }) {
+function SignatureForm({
+  signing,
+  action,
+  submit,
+}: {
+  signing: Signing;
+  action: Proving;
+  submit: string;
+}) {
   const [typed, setTyped] = useState("");
   const [isLeft, setLeft] = useState(false);
-  const check = checkSignature(typed);
+  const check =
+    trimmed(typed) === ""
+      ? { ok: false as const, problem: words.noSignature }
+      : signing.checkSignature(typed);
   const send = (event: FormEvent) => {
     event.preventDefault();
     setLeft(true);
@@ -90,8 +97,8 @@ function SignatureForm({ action, submit }: { action: Proving; submit: string }) 
     <form onSubmit={send} noValidate className="flex flex-col gap-3">
       <TextField
         label={words.signature}
-        hint={words.signatureHint}
-        error={(isLeft && problemWords(check)) || action.error}
+        hint={signing.hint}
+        error={(isLeft && !check.ok && check.problem) || action.error}
         value={typed}
         onChange={(event) => {
           setTyped(event.target.value);
@@ -110,10 +117,4 @@ function SignatureForm({ action, submit }: { action: Proving; submit: string }) 
       </Button>
     </form>
   );
-}
-
-function problemWords(check: SignatureCheck): string | undefined {
-  if (check.ok) return undefined;
-  if (check.problem === "wrong_length") return words.wrongLength(check.digits);
-  return check.problem === "empty" ? words.noSignature : words.notHex;
 }

@@ -9,6 +9,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use raftpool_ledger::command::FollowAddress;
 use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::users::addresses_in;
 
 use super::{Caller, Desk, Visit, bad_field, name_of};
 use crate::app::App;
@@ -24,7 +25,7 @@ use crate::reading::At;
 use crate::routes::asking::unknown_miner;
 use crate::typed::trimmed;
 
-/// Lists the account's addresses with their statistics.
+/// Lists the account's addresses of the coin, with their statistics.
 #[utoipa::path(
     get,
     path = "/api/v1/account/addresses",
@@ -44,7 +45,7 @@ pub(super) async fn account_addresses(
     let (offline, template) = (app.offline_after(), app.live.node().template);
     let read = caller.read_own(asked.min_index, move |view, caller| {
         let mut items = Vec::new();
-        for followed in &caller.record.addresses {
+        for followed in addresses_in(&caller.record, view.coin_id()) {
             items.push(AccountMiner {
                 address: followed.miner.clone(),
                 is_owned: followed.is_owned,

@@ -6,6 +6,7 @@ use std::ops::Deref;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::CredentialKind;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::{by_user, credential_hash, is_stepped_up};
@@ -32,6 +33,8 @@ pub(crate) struct Caller {
     /// The account, as it was when the request came.
     pub(crate) record: User,
     pub(crate) credential: Credential,
+    /// The coin that the request's path selects.
+    pub(crate) coin: CoinId,
     pub(super) now_ms: u64,
     visit: Visit,
 }
@@ -83,8 +86,10 @@ impl Caller {
         };
         // It may have been opened or ended at another node a moment ago.
         desk.confirm().await?;
-        let found = desk.look(move |view, now_ms| Ok((view.authenticate(&hash, now_ms)?, now_ms)));
-        let (Some((record, credential)), now_ms) = found.await? else {
+        let found = desk.look(move |view, now_ms| {
+            Ok((view.authenticate(&hash, now_ms)?, view.coin_id(), now_ms))
+        });
+        let (Some((record, credential)), coin, now_ms) = found.await? else {
             return Ok(None);
         };
         let access = match (credential.kind(), bearer) {
@@ -102,6 +107,7 @@ impl Caller {
             access,
             record,
             credential,
+            coin,
             now_ms,
         }))
     }

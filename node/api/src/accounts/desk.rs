@@ -96,6 +96,21 @@ impl Desk {
         }
     }
 
+    /// The same listener for another coin. Login throttles, password hashing and read turns stay shared.
+    pub(crate) fn for_coin(
+        &self,
+        cluster: &Arc<dyn Cluster>,
+        issuer: &Arc<dyn TokenIssuer>,
+    ) -> Self {
+        Self {
+            cluster: Arc::clone(cluster),
+            issuer: Arc::clone(issuer),
+            reader: self.reader.over(cluster),
+            looks: self.looks.over(cluster),
+            ..self.clone()
+        }
+    }
+
     pub(crate) fn keys(&self) -> &Keyring {
         &self.accounts.parts.keys
     }

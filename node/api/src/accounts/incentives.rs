@@ -5,7 +5,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::command::SetReferrer;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::incentives::{Credit, day_of};
-use raftpool_ledger::users::followed;
+use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::LedgerView;
 
 use super::addresses::canonical;
@@ -44,11 +44,11 @@ pub(super) async fn account_incentives(asked: Asked, caller: Caller) -> Result<R
     Ok(not_kept(caller.read_own(asked.min_index, read).await?))
 }
 
-/// Sets the address that receives the account's commissions.
+/// Sets the address that receives the account's commissions in the coin.
 ///
-/// The first request also generates the account's permanent referral code. A change of payee takes
-/// effect after 48 hours, unless the new payee's wallet can already reset the password. Setting the
-/// current payee again cancels a pending change.
+/// The first request also generates the account's permanent referral code, which is valid for all
+/// coins. A change of payee takes effect after 48 hours, unless the new payee's wallet can already
+/// reset the password. Setting the current payee again cancels a pending change.
 #[utoipa::path(
     put,
     path = "/api/v1/account/referrer",
@@ -124,7 +124,8 @@ pub(super) async fn account_credits(
     caller.no_link()?;
     let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
     let read = caller.read_own(asked.min_index, move |view, caller| {
-        let Some(owned) = followed(&caller.record, &miner).filter(|each| each.is_owned) else {
+        let mut addresses = addresses_in(&caller.record, view.coin_id());
+        let Some(owned) = addresses.find(|each| each.miner == miner && each.is_owned) else {
             return Ok(None);
         };
         // The joint figures of earlier days are those of another account.

@@ -3,12 +3,14 @@
 use axum::Json;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
+use raftpool_ledger::StateError;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, RegisterUser, Registration, Role, UserState};
 use raftpool_ledger::operators::role_name;
-use raftpool_ledger::users::{by_user, is_open};
-use raftpool_ledger::view::Credential;
+use raftpool_ledger::users::{addresses_in, by_user, is_open};
+use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_secrets::{Purpose, password};
 
 use super::keys::text_of;
@@ -18,8 +20,8 @@ use super::{
 };
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
-    AccountSecurity, AccountService, AccountServiceState, AccountSession, LoggedIn, PendingChange,
-    PendingKind, RegisterAccount,
+    AccountSecurity, AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn,
+    PendingChange, PendingKind, RegisterAccount,
 };
 use crate::number::time_ms;
 use crate::parameters::Asked;
@@ -62,7 +64,10 @@ pub(super) async fn account_service(
     service.is_logged_in = Caller::find(&visit).await?.is_some();
     service.is_panel = visit.desk.entrance != Entrance::Public;
     if !service.is_panel {
-        let settings = visit.desk.look(|view, _| view.settings()).await?;
+        let settings = visit
+            .desk
+            .look(|view, _| view.in_coin(CoinId::DEFAULT, |view| view.settings()))
+            .await?;
         service.is_registration_open =
             settings.is_some_and(|settings| settings.registration() != Registration::Closed);
         service.can_reset_by_mail = reset::can_mail(&visit.desk);
@@ -150,7 +155,7 @@ pub(super) async fn register_account(
     security(("account" = []))
 )]
 pub(super) async fn account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    let read = caller.read_own(asked.min_index, |_, caller| Ok(overview(caller)));
+    let read = caller.read_own(asked.min_index, overview);
     Ok(not_kept(read.await?))
 }
 
@@ -175,6 +180,8 @@ pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Res
 }
 
 /// Exports the data that the pool stores about the account, as a file.
+///
+/// The export covers all coins, whichever one the path selects.
 #[utoipa::path(
     get,
     path = "/api/v1/account/export",
@@ -189,21 +196,7 @@ pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Res
 pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
     caller.stepped_up()?;
     let read = caller.read_own(asked.min_index, |view, caller| {
-        let mut pending = securing::pending(view, caller)?;
-        for change in &mut pending {
-            let is_contact = matches!(
-                change.kind,
-                PendingKind::ContactAdded | PendingKind::ContactRemoved
-            );
-            change.about.take_if(|_| is_contact);
-        }
-        Ok(AccountExport {
-            account: overview(caller),
-            security: security(caller, pending),
-            groups: groups::exported(view, &caller.record)?,
-            notices: notices::exported(view, &caller.record)?,
-            incentives: incentives::exported(view, caller)?,
-        })
+        view.in_coin(CoinId::DEFAULT, |view| exported(view, caller))
     });
     let mut response = not_kept(read.await?);
     let file = HeaderValue::from_static("attachment; filename=\"raftpool-account.json\"");
@@ -229,14 +222,51 @@ pub(super) async fn delete_account(_: Asked, caller: Caller) -> Result<Response,
     Ok(logged_out(&caller, index))
 }
 
-fn overview(caller: &Caller) -> AccountOverview {
-    let user = &caller.record;
-    let shows_role = user.role() != Role::None && caller.access == Access::Session;
-    let addresses = user.addresses.iter().map(|followed| AccountAddress {
+/// `view` is that of the default coin.
+fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, StateError> {
+    let mut pending = securing::pending(view, caller)?;
+    for change in &mut pending {
+        let is_contact = matches!(
+            change.kind,
+            PendingKind::ContactAdded | PendingKind::ContactRemoved
+        );
+        change.about.take_if(|_| is_contact);
+    }
+    let mut other_coins = Vec::new();
+    for coin in view.coins()? {
+        let id = coin.params.id;
+        if !id.is_default() {
+            other_coins.push(ExportedCoin {
+                name: coin.name,
+                addresses: addresses_of(&caller.record, id),
+                incentives: view.in_coin(id, |view| incentives::exported(view, caller))?,
+            });
+        }
+    }
+    Ok(AccountExport {
+        account: overview(view, caller)?,
+        security: security(caller, pending),
+        groups: groups::exported(view, &caller.record)?,
+        notices: notices::exported(view, &caller.record)?,
+        incentives: incentives::exported(view, caller)?,
+        other_coins,
+    })
+}
+
+fn addresses_of(user: &User, coin: CoinId) -> Vec<AccountAddress> {
+    let addresses = addresses_in(user, coin).map(|followed| AccountAddress {
         address: followed.miner.clone(),
         is_owned: followed.is_owned,
     });
-    AccountOverview {
+    addresses.collect()
+}
+
+fn overview(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountOverview, StateError> {
+    let user = &caller.record;
+    let shows_role = user.role() != Role::None && caller.access == Access::Session;
+    let mut coins = view.coins()?;
+    coins.retain(|coin| addresses_in(user, coin.params.id).next().is_some());
+    Ok(AccountOverview {
         // Who knows the name can keep its password locked.
         name: match caller.access {
             Access::Link => caller.credential.label.clone(),
@@ -245,8 +275,9 @@ fn overview(caller: &Caller) -> AccountOverview {
         created_at_ms: user.registered_at_ms,
         role: shows_role.then(|| role_name(user.role()).to_owned()),
         access: caller.access,
-        addresses: addresses.collect(),
-    }
+        addresses: addresses_of(user, view.coin_id()),
+        coins: coins.into_iter().map(|coin| coin.name).collect(),
+    })
 }
 
 fn security(caller: &Caller, pending: Vec<PendingChange>) -> AccountSecurity {

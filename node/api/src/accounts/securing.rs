@@ -70,7 +70,10 @@ pub(super) fn pending(
     if let Some(former) = &user.former_factors {
         add(PendingKind::FactorsChanged, None, former.until_ms);
     }
-    if let Some(referrer) = view.referrer(user.id)? {
+    for coin in view.coins()? {
+        let Some(referrer) = view.in_coin(coin.params.id, |view| view.referrer(user.id))? else {
+            continue;
+        };
         add(
             PendingKind::PayeeChanged,
             Some(referrer.next_payee),

@@ -1,10 +1,12 @@
 //! Making a change: who asks, one at a time, and what is known of its fate.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
+use raftpool_ledger::coin::{CoinCluster, CoinId, Currency};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::operators::{by_operator, by_operator_seeing};
@@ -16,6 +18,7 @@ use crate::accounts::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
 use crate::census::Census;
+use crate::coins::Coins;
 use crate::control::ClusterControl;
 use crate::drain::DrainControl;
 use crate::dto::admin::{Changed, Source};
@@ -46,25 +49,37 @@ pub struct AdminParts {
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time, which goes into the commands.
     pub clock: Arc<dyn Clock>,
-    /// The nodes, and the way to change who they are.
-    pub control: Arc<dyn ClusterControl>,
     /// Taking this node out of service, and back.
     pub drain: Arc<dyn DrainControl>,
-    /// What making tokens takes.
-    pub issuer: Arc<dyn TokenIssuer>,
-    /// What this node refuses by itself.
-    pub bans: Arc<dyn LocalBans>,
-    /// What this node's payout duty knows.
-    pub payouts: Arc<dyn PayoutInsight>,
+    /// The coins, beginning with the default coin. Each is served from the moment the ledger has it.
+    pub coins: Vec<AdminCoinParts>,
     /// Making backups.
     pub backups: Arc<dyn BackupControl>,
     /// What seals passwords; `None` while accounts are off.
     pub accounts: Option<Accounts>,
 }
 
-/// What every handler shares.
+/// What the admin socket works with for one coin.
+pub struct AdminCoinParts {
+    /// The coin.
+    pub id: CoinId,
+    /// The nodes as far as they concern this coin, and the way to change who they are.
+    pub control: Arc<dyn ClusterControl>,
+    /// What making tokens takes.
+    pub issuer: Arc<dyn TokenIssuer>,
+    /// What this node refuses by itself.
+    pub bans: Arc<dyn LocalBans>,
+    /// What this node's payout duty knows.
+    pub payouts: Arc<dyn PayoutInsight>,
+}
+
+/// What the handlers of one coin share.
 #[derive(Clone)]
 pub(crate) struct Admin {
+    pub(crate) coin_id: CoinId,
+    pub(crate) coins: Arc<Coins>,
+    /// The `control` of every coin, for health reports.
+    pub(crate) controls: Arc<BTreeMap<CoinId, Arc<dyn ClusterControl>>>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) reader: Reader,
     pub(crate) control: Arc<dyn ClusterControl>,
@@ -78,7 +93,7 @@ pub(crate) struct Admin {
     pub(super) forecasts: Arc<Unfinished>,
     pub(super) census: Arc<Census>,
     /// Held from the look at what is in force to the answer, so that changes through this node
-    /// come one after the other.
+    /// come one after the other. Each coin has its own, because a change may wait for a wallet.
     turn: Arc<Mutex<()>>,
 }
 
@@ -141,33 +156,42 @@ impl Author {
 }
 
 impl Admin {
-    pub(super) fn new(parts: AdminParts) -> Self {
-        let AdminParts {
-            cluster,
-            clock,
-            control,
-            drain,
-            bans,
-            issuer,
-            payouts,
-            backups,
-            accounts,
-        } = parts;
-        Self {
-            reader: Reader::new(Arc::clone(&cluster), READS_MAX, MIN_INDEX_TIMEOUT),
-            cluster,
-            control,
-            drain,
-            bans,
-            issuer,
-            payouts,
-            backups,
-            accounts,
-            clock,
-            forecasts: Arc::default(),
-            census: Arc::default(),
-            turn: Arc::default(),
-        }
+    /// One value for each coin, in the order of the parts. They share their read turns.
+    pub(super) fn for_each_coin(parts: AdminParts) -> Vec<Self> {
+        let reader = Reader::new(Arc::clone(&parts.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
+        let coins = Coins::new(&reader, parts.coins.iter().map(|coin| coin.id));
+        let controls = parts
+            .coins
+            .iter()
+            .map(|it| (it.id, Arc::clone(&it.control)));
+        let controls = Arc::new(BTreeMap::from_iter(controls));
+        let admins = parts.coins.into_iter().map(|coin| {
+            let cluster = CoinCluster::of(Arc::clone(&parts.cluster), coin.id);
+            Self {
+                coin_id: coin.id,
+                coins: Arc::clone(&coins),
+                controls: Arc::clone(&controls),
+                reader: reader.over(&cluster),
+                cluster,
+                control: coin.control,
+                drain: Arc::clone(&parts.drain),
+                bans: coin.bans,
+                issuer: coin.issuer,
+                payouts: coin.payouts,
+                backups: Arc::clone(&parts.backups),
+                accounts: parts.accounts.clone(),
+                clock: Arc::clone(&parts.clock),
+                forecasts: Arc::default(),
+                census: Arc::default(),
+                turn: Arc::default(),
+            }
+        });
+        admins.collect()
+    }
+
+    /// The currency of this coin's amounts.
+    pub(super) fn currency(&self) -> Result<Currency, Problem> {
+        Ok(self.coins.get(self.coin_id)?.params.currency)
     }
 
     /// The time that goes into commands.
@@ -189,14 +213,21 @@ impl Admin {
         self.reader.read(min_index, |view| view.settings()).await
     }
 
-    /// The open payout.
+    /// The open payout, for a request that names none.
     pub(super) async fn open_payout_id(&self) -> Result<u64, Problem> {
         self.catch_up().await?;
-        let open = self.reader.read(None, |view| view.open_payout()).await?;
-        let At { index, value, .. } = open;
-        let payout = value
-            .ok_or_else(|| Problem::new(problem::OVERTAKEN, "there is no open payout").at(index))?;
-        Ok(payout.id)
+        let open = self.reader.read(None, |view| view.open_payouts()).await?;
+        let problem = match open.value.as_slice() {
+            [only] => return Ok(only.id),
+            [] => Problem::new(problem::OVERTAKEN, "there is no open payout"),
+            several => {
+                let ids = Vec::from_iter(several.iter().map(|payout| payout.id.to_string()));
+                let ids = ids.join(", ");
+                let detail = format!("payout_id: several payouts are open; specify one of {ids}");
+                Problem::new(problem::BAD_BODY, detail)
+            }
+        };
+        Err(problem.at(open.index))
     }
 
     /// Waits for the change before this one.

@@ -33,7 +33,8 @@ pub(super) async fn forecast(
 ) -> Answer<At<ForecastAnswer>> {
     let in_force = admin.settings(None).await?.value;
     let settings = whole(&admin, of_body(body)?.settings, in_force.as_ref())?;
-    check_settings(&settings).map_err(|why| Problem::new(problem::REFUSED, why.to_string()))?;
+    check_settings(&settings, &admin.coins.get(admin.coin_id)?.params)
+        .map_err(|why| Problem::new(problem::REFUSED, why.to_string()))?;
     let now_ms = admin.now_ms();
     let fresh = Forecast::new(&settings, now_ms);
     let question = (settings, day_of(now_ms));

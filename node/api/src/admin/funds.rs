@@ -4,7 +4,6 @@ use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
-use raftpool_ledger::text::xel;
 use raftpool_ledger::view::account_of_name;
 
 use super::body::{Answer, Given, address_of, of_body};
@@ -78,17 +77,18 @@ pub(super) async fn reverse(
 
 /// Rejects an amount that the wallet does not hold on top of the ledger's accounts (promise P4).
 pub(super) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> Answer<()> {
+    let currency = admin.currency()?;
     let problem = match admin.payouts.wallet_surplus_atomic().await {
         Ok(surplus) if surplus >= amount_atomic.into() => return Ok(()),
         Ok(surplus) if surplus < 0 => format!(
             "the wallet holds {} less than the ledger's accounts",
-            xel(surplus.unsigned_abs())
+            currency.amount(surplus.unsigned_abs())
         ),
         Ok(surplus) => format!(
             "the wallet holds only {} more than the ledger's accounts, but {} is required: send \
              the coins first",
-            xel(surplus.unsigned_abs()),
-            xel(amount_atomic)
+            currency.amount(surplus.unsigned_abs()),
+            currency.amount(amount_atomic)
         ),
         Err(error) => format!("cannot check the amount against the wallet: {error}"),
     };

@@ -13,7 +13,7 @@ use crate::typed::shorten;
 
 /// `GET /admin/v1/cluster`
 pub(super) async fn status(State(admin): State<Admin>, _: Asked) -> Answer<Json<ClusterStatus>> {
-    Ok(Json(admin.control.status().await))
+    Ok(Json(admin.status_of_all_coins(|_, _| {}).await))
 }
 
 /// `POST /admin/v1/cluster/init`, `add`, `promote`, `replace`, `remove`, `transfer`, `revoke`,

@@ -161,8 +161,7 @@ async fn abandon(
 
 /// Only what the leader has seen on the chain allows to give a signed payout up.
 fn check_nonce_gone(admin: &Admin, payout_id: u64) -> Answer<()> {
-    let seen = admin.payouts.nonce();
-    let detail = match seen.filter(|seen| seen.payout_id == payout_id) {
+    let detail = match admin.payouts.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),
         Some(seen) => format!(
             "cannot confirm that another transaction has used nonce {} of payout {payout_id}: the \

@@ -3,7 +3,6 @@
 use axum::extract::State;
 use raftpool_ledger::command::{Role, Settings, UserState};
 use raftpool_ledger::settings::{SCHEMES, fee_bps};
-use raftpool_ledger::text::xel;
 use raftpool_ledger::view::scheme_name;
 
 use super::body::{Answer, Given, of_body};
@@ -44,7 +43,7 @@ pub(super) async fn review(
                 warnings.push(format!(
                     "the new fee recipients also receive the fees collected so far ({}), possibly \
                      immediately",
-                    xel(view.pool_fees()?.available_atomic)
+                    view.currency()?.amount(view.pool_fees()?.available_atomic)
                 ));
             }
             Ok(SettingsReview { warnings })

@@ -2,8 +2,8 @@
 //! members are in `members`, those of bans in `bans`, those of stray blocks in `strays`, and the
 //! operator's decisions about payouts in `payouts`.
 
-use axum::extract::{DefaultBodyLimit, State};
-use axum::http::{Method, Uri};
+use axum::extract::{DefaultBodyLimit, OriginalUri, State};
+use axum::http::Method;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use raftpool_ledger::SECURITY_VERSION;
@@ -17,10 +17,12 @@ use super::{
     backups, bans, books, distribution, drain, finance, forecast, funds, import, impose, members,
     miners, payouts, price, reconcile, strays, tokens, users, workers,
 };
+use crate::coins::Unserved;
 use crate::dto::PageBack;
 use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterStatus;
+use crate::dto::coin::CoinList;
 use crate::dto::names::ChangeKind;
 use crate::parameters::{Asked, Rows, takes};
 use crate::paths;
@@ -34,7 +36,7 @@ pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 /// Most changes that one page of a search looks at.
 const CHANGES_LOOKED_AT_MAX: usize = 5_000;
 
-/// All paths of the admin socket.
+/// One coin's paths on the admin socket.
 pub(super) fn router(admin: Admin) -> Router {
     resources()
         .fallback(unknown_path)
@@ -46,6 +48,7 @@ pub(super) fn router(admin: Admin) -> Router {
 /// The handlers, which find who asks as a [`Peer`] among the extensions and judge no rights.
 pub(crate) fn resources() -> Router<Admin> {
     Router::new()
+        .route(paths::COINS.path(), get(coins))
         .route(paths::STATUS.path(), get(status))
         .route(paths::CHANGES.path(), get(changes))
         .route(paths::PAUSE.path(), post(pause))
@@ -87,6 +90,11 @@ pub(crate) fn resources() -> Router<Admin> {
         .merge(reconcile::router())
         .merge(backups::router())
         .merge(users::router())
+}
+
+/// `GET /admin/v1/coins`
+async fn coins(State(admin): State<Admin>, asked: Asked) -> Answer<At<CoinList>> {
+    admin.coins.list(&admin.reader, asked.min_index).await
 }
 
 /// `GET /admin/v1/status`
@@ -236,14 +244,20 @@ async fn release(
 }
 
 /// Everything that has no resource.
-async fn unknown_path(uri: Uri) -> Problem {
+async fn unknown_path(
+    unserved: Option<Extension<Unserved>>,
+    OriginalUri(uri): OriginalUri,
+) -> Problem {
+    if let Some(Extension(Unserved(problem))) = unserved {
+        return problem;
+    }
     let path = shorten(uri.path());
     let detail = format!("no endpoint at {path}; the admin API starts at /admin/v1/status");
     Problem::new(problem::UNKNOWN_PATH, detail)
 }
 
 /// Every other method on a resource.
-pub(crate) async fn wrong_method(method: Method, uri: Uri) -> Problem {
+pub(crate) async fn wrong_method(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
     Problem::new(
         problem::WRONG_METHOD,

@@ -13,6 +13,9 @@ const MODE: u32 = 0o600;
 /// Why the admin socket was not made.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminError {
+    /// The list of coins is wrong.
+    #[error("cannot start the admin socket: the first coin must be the default coin")]
+    NoDefaultCoin,
     /// The directory it is to lie in does not exist.
     #[error("the admin socket directory {} does not exist", .0.display())]
     NoDirectory(PathBuf),

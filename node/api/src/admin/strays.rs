@@ -4,7 +4,6 @@ use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
-use raftpool_ledger::text::xel;
 
 use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
@@ -101,11 +100,12 @@ pub(super) async fn confirm(
     let paid = admin.payouts.block_payment(hash).await.map_err(refused)?;
     let (amount, fees) = (paid.amount_atomic, paid.fees_atomic);
     if amount_atomic != amount.into() {
+        let currency = admin.currency()?;
         let detail = format!(
             "the daemon reports that the block pays {} (including {} in fees), not {}",
-            xel(amount),
-            xel(fees),
-            xel(amount_atomic.0)
+            currency.amount(amount),
+            currency.amount(fees),
+            currency.amount(amount_atomic.0)
         );
         return Err(refused(detail));
     }

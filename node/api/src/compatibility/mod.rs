@@ -12,13 +12,24 @@ mod privacy;
 mod values;
 mod xelis_pool;
 
+use std::sync::Arc;
+
 use axum::Router;
+use axum::routing::MethodRouter;
 
 use crate::app::App;
+use crate::coins::Coins;
 
-/// The paths of both APIs. The originals also accept each of them with a trailing slash.
-pub(crate) fn routes() -> Router<App> {
-    let routes = miningcore::routes().into_iter().chain(xelis_pool::routes());
+/// The paths of both APIs: Miningcore's for all coins, and xelis-pool's for the router's own coin.
+pub(crate) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
+    miningcore::routes(coins, apps).merge(router_of(xelis_pool::routes()))
+}
+
+/// The originals also accept each path with a trailing slash.
+fn router_of<S: Clone + Send + Sync + 'static>(
+    routes: impl IntoIterator<Item = (String, MethodRouter<S>)>,
+) -> Router<S> {
+    let routes = routes.into_iter();
     routes.fold(Router::new(), |router, (path, handler)| {
         router
             .route(&format!("{path}/"), handler.clone())

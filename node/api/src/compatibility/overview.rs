@@ -1,17 +1,21 @@
 //! The figures of the pool and of one miner that both APIs report.
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
-use super::values::{Reply, respond, xel};
+use super::values::{Reply, coins, respond};
 use crate::app::App;
 use crate::census::Counted;
 use crate::dto::pool::{OfferedScheme, Pool};
 use crate::facts::TemplateFacts;
+use crate::problem::Problem;
+use crate::reading::At;
 
 /// The pool, from the same sources as `/api/v1/pool`.
 pub(super) struct Overview<'a> {
+    pub(super) currency: Currency,
     pub(super) pool: Pool,
     pub(super) census: &'a Counted,
     pub(super) template: Option<TemplateFacts>,
@@ -30,8 +34,9 @@ impl Overview<'_> {
     }
 
     /// The pool's payout threshold.
-    pub(super) fn threshold_xel(&self) -> Option<f64> {
-        Some(xel(self.pool.settings.as_ref()?.payout_threshold_atomic.0))
+    pub(super) fn threshold(&self) -> Option<f64> {
+        let settings = self.pool.settings.as_ref()?;
+        Some(coins(self.currency, settings.payout_threshold_atomic.0))
     }
 }
 
@@ -40,23 +45,41 @@ pub(super) async fn read(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
 ) -> Reply {
+    respond(read_value(app, build).await?)
+}
+
+async fn read_value(
+    app: &App,
+    build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
+) -> Result<At<Value>, Problem> {
     let clock_ms = app.clock.now_ms();
     // This node's clock may be behind the ledger's.
     let query = move |view: &LedgerView<'_>| build(view, clock_ms.max(view.time_ms()?));
-    respond(app.reader.read(None, query).await?)
+    app.reader.read(None, query).await
 }
 
-/// The same, for a response that needs the [`Overview`].
+/// Builds a response that needs the [`Overview`].
 pub(super) async fn read_overview(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
     + Send
     + 'static,
 ) -> Reply {
+    respond(overview_value(app, build).await?)
+}
+
+/// Builds a part of such a response.
+pub(super) async fn overview_value(
+    app: &App,
+    build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
+    + Send
+    + 'static,
+) -> Result<At<Value>, Problem> {
     let census = app.census.take(&app.reader, app.offline_after()).await?;
     let (cache, template) = (app.pool.clone(), app.live.node().template);
-    read(app, move |view, now_ms| {
+    read_value(app, move |view, now_ms| {
         let overview = Overview {
+            currency: view.currency()?,
             pool: cache.read(view, None)?,
             census: &census.value,
             template,
@@ -68,6 +91,6 @@ pub(super) async fn read_overview(
 
 /// What the pool owes a miner. It includes an open payout, which would otherwise be missing from both
 /// the balance and the amount paid until it is confirmed.
-pub(super) fn unpaid_xel(miner: &view::Miner) -> f64 {
-    xel(miner.balance_atomic.saturating_add(miner.in_flight_atomic))
+pub(super) fn unpaid_atomic(miner: &view::Miner) -> u64 {
+    miner.balance_atomic.saturating_add(miner.in_flight_atomic)
 }

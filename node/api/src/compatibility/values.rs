@@ -3,25 +3,24 @@
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use raftpool_ledger::coin::Currency;
 use serde_json::Value;
 
 use crate::json;
 use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::reading::{At, entity_tag};
 
-const ATOMIC_PER_XEL: f64 = 1e8;
-
 /// The result of a handler.
 pub(super) type Reply = Result<Response, Problem>;
 
-/// An amount in XEL. It is printed exactly below ten million XEL, where it has at most 15 digits.
-pub(super) fn xel(atomic: impl Into<u128>) -> f64 {
-    atomic.into() as f64 / ATOMIC_PER_XEL
+/// An amount in whole coins. It is printed exactly as long as it has at most 15 digits.
+pub(super) fn coins(currency: Currency, atomic: impl Into<u128>) -> f64 {
+    atomic.into() as f64 / currency.one_atomic() as f64
 }
 
 /// The same for a change of a balance.
-pub(super) fn signed_xel(atomic: i64) -> f64 {
-    atomic as f64 / ATOMIC_PER_XEL
+pub(super) fn signed_coins(currency: Currency, atomic: i64) -> f64 {
+    atomic as f64 / currency.one_atomic() as f64
 }
 
 /// Decimal text of `/api/v1` as a number.

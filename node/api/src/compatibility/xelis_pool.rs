@@ -3,15 +3,16 @@
 use axum::extract::State;
 use axum::routing::{MethodRouter, get};
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
 
 use super::charts::{Chart, DAY_MS};
 use super::history::scan_payments;
-use super::overview::{read, read_overview, unpaid_xel};
+use super::overview::{read, read_overview, unpaid_atomic};
 use super::privacy::is_visible;
-use super::values::{Reply, number, unix_time, xel};
+use super::values::{Reply, coins, number, unix_time};
 use crate::app::App;
 use crate::dto::Hash;
 use crate::dto::block::amount_of;
@@ -51,7 +52,7 @@ async fn info(State(app): State<App>) -> Reply {
     read_overview(&app, |_, overview, _| {
         Ok(json!({
             "pool_fee_percent": overview.fee_percent(),
-            "payment_threshold": overview.threshold_xel(),
+            "payment_threshold": overview.threshold(),
         }))
     })
     .await
@@ -85,7 +86,7 @@ async fn stats(State(app): State<App>) -> Reply {
             "effort": number(&pool.round_effort),
             "num_blocks_found": pool.totals.blocks,
             "pool_fee_percent": overview.fee_percent(),
-            "payment_threshold": overview.threshold_xel(),
+            "payment_threshold": overview.threshold(),
             "last_block": blocks.first().map(last_block),
             "recent_blocks_found": blocks.iter().map(found_block).collect::<Value>(),
             "withdrawals": withdrawals(view, None)?,
@@ -111,7 +112,7 @@ async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> 
         let spans = view.miner_series(&address, chart.query())?;
         Ok(json!({
             "hashrate": hashrates.fold(0, u64::saturating_add),
-            "balance": unpaid_xel(&miner),
+            "balance": xel(unpaid_atomic(&miner)),
             "balance_pending": xel(view.immature_atomic(&address)?),
             "paid": xel(miner.paid_atomic),
             "hr_chart": points(chart, &spans.unwrap_or_default()),
@@ -119,6 +120,10 @@ async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> 
         }))
     })
     .await
+}
+
+fn xel(atomic: impl Into<u128>) -> f64 {
+    coins(CoinParams::DEFAULT.currency, atomic)
 }
 
 fn last_block(block: &view::Block) -> Value {

@@ -67,8 +67,10 @@ pub struct AccountOverview {
     pub role: Option<String>,
     /// The type of credential used for this request.
     pub access: Access,
-    /// The addresses that the account tracks.
+    /// The addresses that the account tracks, of the coin that the path selects.
     pub addresses: Vec<AccountAddress>,
+    /// Names of all coins of which the account tracks an address.
+    pub coins: Vec<String>,
 }
 
 /// An address tracked by an account.
@@ -83,7 +85,7 @@ pub struct AccountAddress {
 /// The addresses of an account, with their statistics.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AccountMiners {
-    /// All addresses of the account.
+    /// The addresses of the account, of the coin that the path selects.
     pub items: Vec<AccountMiner>,
 }
 
@@ -399,7 +401,7 @@ pub struct AskChallenge {
 pub struct SignedText {
     /// The challenge text that was signed.
     pub text: String,
-    /// The signature returned by the wallet: 128 hex digits.
+    /// The signature, as returned by the coin's wallet.
     pub signature: String,
 }
 
@@ -434,25 +436,38 @@ pub struct PasswordReset {
 pub struct WalletProof {
     /// Username.
     pub name: String,
-    /// An address that the account owns.
+    /// An address that the account owns, of the coin that the path selects.
     pub address: String,
     /// The challenge text that was signed.
     pub text: String,
-    /// The signature returned by the wallet: 128 hex digits.
+    /// The signature, as returned by the coin's wallet.
     pub signature: String,
 }
 
 /// The data that the pool stores for an account, excluding secrets and contact destinations.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AccountExport {
-    /// Username and addresses.
+    /// Username, and the addresses of the default coin.
     pub account: AccountOverview,
     /// 2FA methods, sessions, API tokens and links.
     pub security: AccountSecurity,
-    /// Groups and worker settings.
+    /// Groups, and worker settings in all coins.
     pub groups: serde_json::Value,
     /// Contacts, notification settings and notification history.
     pub notices: serde_json::Value,
-    /// Tier status, referrals, referral code and commissions.
+    /// Tier status, referrals, referral code and commissions in the default coin.
+    pub incentives: ExportedIncentives,
+    /// Addresses and incentives in each of the pool's other coins.
+    pub other_coins: Vec<ExportedCoin>,
+}
+
+/// The section of an account export for one coin.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ExportedCoin {
+    /// Name of the coin.
+    pub name: String,
+    /// The addresses of this coin that the account tracks.
+    pub addresses: Vec<AccountAddress>,
+    /// Tier status, referrals and commissions in this coin.
     pub incentives: ExportedIncentives,
 }

@@ -30,8 +30,12 @@ pub struct Status {
     /// Errors reported by the leader, including payout errors; empty if there are none.
     #[serde(default)]
     pub leader_errors: Vec<String>,
-    /// The open (not yet final) payout, with its signed transactions.
+    /// The oldest open (not yet final) payout, with its signed transactions. The approval and nonce
+    /// fields refer to it.
     pub open_payout: Option<PayoutDetail>,
+    /// All open payouts, oldest first.
+    #[serde(default)]
+    pub open_payouts: Vec<OpenPayout>,
     /// Counts of stray blocks: blocks that pay the pool but are not in the ledger.
     pub stray_blocks: StrayCounts,
     /// Approval of the open payout; null until the payout has all required approvals.
@@ -49,6 +53,18 @@ pub struct Status {
     pub settings: Option<AdminSettings>,
     /// The most recent manual changes, newest first.
     pub changes: Vec<ChangeByHand>,
+}
+
+/// A payout that is not yet final, with its approvals.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct OpenPayout {
+    /// The payout, with its signed transactions.
+    #[serde(flatten)]
+    pub payout: PayoutDetail,
+    /// The approvals received so far.
+    pub approvals: Vec<Approval>,
+    /// Total number of approvals required: 0, 1 or 2.
+    pub approvals_needed: u32,
 }
 
 /// An operator's approval to sign a payout.
@@ -141,7 +157,7 @@ pub struct ReleaseRequest {
     pub author: String,
     /// Reason for the cancellation. It is public.
     pub reason: String,
-    /// ID of the payout; defaults to the open payout.
+    /// ID of the payout; may be omitted if exactly one payout is open.
     #[serde(default)]
     pub payout_id: Option<u64>,
 }

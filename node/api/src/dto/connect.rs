@@ -13,7 +13,7 @@ pub struct Connect {
     pub pool_name: Option<String>,
     /// ID of the responding node.
     pub serving_node_id: u64,
-    /// Address prefix of the network, without the colon.
+    /// Address prefix of the network, without the colon; empty if addresses have no prefix.
     pub address_prefix: &'static str,
     /// The nodes, ordered by ID.
     pub nodes: Vec<ConnectNode>,

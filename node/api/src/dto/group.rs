@@ -184,6 +184,7 @@ pub struct ClearWorkers {
     /// Hides workers that have had no share since this time, until their next share; 0 shows all
     /// workers again.
     pub silent_since_ms: u64,
-    /// Restricts the operation to workers of this address.
+    /// Restricts the operation to workers of this address. By default, it applies to all addresses
+    /// of the coin that the path selects.
     pub address: Option<String>,
 }

@@ -320,7 +320,8 @@ pub struct OwnedIncentives {
 pub struct OwnReferrer {
     /// The referral code that new miners apply to their addresses.
     pub code: String,
-    /// The address that receives the commissions; empty if it was removed from the account.
+    /// The address that receives the commissions in this coin; empty if none has been chosen or it
+    /// was removed from the account.
     pub payee: String,
     /// The address that replaces `payee` after the delay; null if no change is pending.
     pub next_payee: Option<String>,
@@ -336,7 +337,7 @@ pub struct OwnReferrer {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChoosePayee {
-    /// An address that the account tracks.
+    /// An address of this coin that the account tracks.
     pub payee: String,
 }
 

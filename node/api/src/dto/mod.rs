@@ -1,6 +1,6 @@
 //! What the API says, field by field. These types are the API; the ledger's types never are.
 //!
-//! Units: names ending in `_atomic` are decimal text in atomic units (1e-8 XEL); work and
+//! Units: names ending in `_atomic` are decimal text in the coin's atomic units; work and
 //! difficulties are decimal text in expected hashes; names ending in `_ms` are numbers, in
 //! milliseconds (points in time since the Unix epoch); `_bps` are hundredths of a percent;
 //! hashes are 64 digits of lower-case hex; ratios are decimal text with six digits, rounded
@@ -14,6 +14,7 @@ pub mod books;
 pub mod branding;
 pub mod change;
 pub mod cluster;
+pub mod coin;
 pub mod connect;
 pub mod drain;
 pub mod effort;

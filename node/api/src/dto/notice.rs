@@ -233,6 +233,9 @@ pub struct Notice {
     pub subjects: Vec<NoticeSubject>,
     /// Number of additional subjects.
     pub more: u64,
+    /// Name of the coin that the subjects and the amount belong to; null for the default coin, and
+    /// if the notification concerns no coin.
+    pub coin: Option<String>,
     /// Total amount of all subjects; null if the notification does not concern an amount.
     pub amount_atomic: Option<Decimal>,
     /// Delivery state.

@@ -22,7 +22,7 @@ pub struct OwnerChallenge {
 pub struct OpenSession {
     /// The challenge text that was signed.
     pub text: String,
-    /// The signature returned by the wallet: 128 hex digits.
+    /// The signature exactly as the coin's wallet returned it.
     pub signature: String,
     /// Whether to revoke all other sessions of the address.
     #[serde(default)]

@@ -68,6 +68,9 @@ pub struct HealthFinding {
     /// Name of the fault or alarm, if the finding is one that a node reports.
     #[serde(default)]
     pub fault: Option<String>,
+    /// Name of the affected coin; null if the pool has only one, or if the finding concerns all.
+    #[serde(default)]
+    pub coin: Option<String>,
 }
 
 impl HealthFinding {

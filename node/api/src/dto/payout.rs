@@ -15,7 +15,8 @@ pub struct PayoutSummary {
     pub id: u64,
     /// Payout status.
     pub status: PayoutStageName,
-    /// The on-chain account nonce that the payout is bound to.
+    /// The number that the payout is bound to so that it executes at most once; on a chain with
+    /// accounts, the account nonce.
     pub nonce: u64,
     /// Number of recipients.
     pub payees: u64,
@@ -52,7 +53,7 @@ pub struct PayoutDetail {
     pub summary: PayoutSummary,
     /// The transfer to each recipient.
     pub transfers: Vec<Transfer>,
-    /// The signed transactions; at most one of them executes, because they share one nonce.
+    /// The signed transactions; at most one of them executes, because they conflict on the chain.
     pub variants: Vec<Variant>,
 }
 

@@ -4,6 +4,35 @@ use serde::{Deserialize, Serialize};
 
 use super::Decimal;
 
+/// Request body for `POST /admin/v1/payouts/reconciliation`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReconcileRequest {
+    /// Who asks.
+    #[serde(default)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// The transfers of the transactions whose payees are unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paid: Vec<StatedTransfer>,
+    /// Hashes of such transactions to record without charging any miner.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub write_off: Vec<String>,
+}
+
+/// A transfer as the operator states it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StatedTransfer {
+    /// The transaction.
+    pub tx_hash: String,
+    /// The payee.
+    pub address: String,
+    /// What it received.
+    pub amount_atomic: Decimal,
+}
+
 /// The answer of `GET /admin/v1/payouts/reconciliation`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Reconciliation {
@@ -41,6 +70,9 @@ pub struct Spend {
     pub topoheight: u64,
     /// What the network took for it.
     pub fee_atomic: Decimal,
+    /// The total that it sent, if its payees are unknown and must be stated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unexplained_atomic: Option<Decimal>,
     /// Whom it paid.
     pub payees: Vec<PaidTo>,
 }

@@ -16,7 +16,7 @@ const DAY_MS: u64 = Step::Day.length_ms();
 /// Days of an answer, today included.
 const DAYS: u64 = 8;
 
-/// Most lines of statements that one answer reads; the chain has 17,280 blocks a day.
+/// Most lines of statements that one answer reads; a fast chain has 17,280 blocks a day.
 const LINES_READ_MAX: usize = 50_000;
 
 /// Lines that are read at once.

@@ -74,7 +74,7 @@ impl WorkersWanted {
         let (first, behind) = cursor.split_once('/').unwrap_or((cursor, ""));
         let (mut items, mut looked_at) = (Vec::new(), 0);
         let mut last = (first, behind.to_owned());
-        let addresses = addresses_of(user, self.address.as_deref()).into_iter();
+        let addresses = addresses_of(view, user, self.address.as_deref()).into_iter();
         for address in addresses.filter(|address| *address >= first) {
             let mut has_more = true;
             while has_more {

@@ -1,4 +1,4 @@
-//! The endpoints that total all addresses of an account; read-only links may request them.
+//! The endpoints that total an account's addresses of one coin; read-only links may request them.
 //!
 //! They read the records of addresses and none of workers, so no address is ever omitted.
 
@@ -100,7 +100,7 @@ pub(super) async fn account_payouts(
 }
 
 fn recent_payouts(view: &LedgerView<'_>, user: &User) -> Result<AccountPayouts, StateError> {
-    let addresses = addresses_of(user, None);
+    let addresses = addresses_of(view, user, None);
     let mut payouts = BTreeMap::new();
     for address in &addresses {
         for payout in view.miner_payouts(address, None, PAYOUTS_MAX)? {

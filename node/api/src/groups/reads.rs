@@ -5,9 +5,10 @@
 use axum::extract::State;
 use axum::response::Response;
 use raftpool_ledger::StateError;
+use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User};
 
-use super::given::{self, OfGroup};
+use super::given::OfGroup;
 use super::listing::WorkersWanted;
 use super::roster::{Roster, UNGROUPED};
 use super::series::Part;
@@ -21,6 +22,7 @@ use crate::parameters::{Address, Asked, takes};
 use crate::private::not_kept;
 use crate::problem::Problem;
 use crate::reading::At;
+use crate::typed::trimmed;
 
 takes! {
     /// Which workers are added up.
@@ -177,9 +179,11 @@ fn about_group<T>(
 }
 
 fn check_followed(caller: &Caller, address: Option<&str>) -> Result<(), Problem> {
-    match given::address(&caller.record, address) {
-        Ok(_) => Ok(()),
-        Err(_) => Err(Problem::parameter(
+    let mut followed = addresses_in(&caller.record, caller.coin);
+    let is_followed = |address: &str| followed.any(|it| it.miner.eq_ignore_ascii_case(address));
+    match address.map(trimmed).is_none_or(is_followed) {
+        true => Ok(()),
+        false => Err(Problem::parameter(
             "address",
             "the account does not track this address",
         )),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Prefix;
+use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
 use raftpool_ledger::worker_state::Presence;
 
@@ -25,9 +26,13 @@ pub(super) struct Roster {
     pub(super) is_complete: bool,
 }
 
-/// The addresses of an account in the order of their text, or the one that is asked for.
-pub(super) fn addresses_of<'a>(user: &'a User, only: Option<&str>) -> Vec<&'a str> {
-    let all = user.addresses.iter().map(|known| known.miner.as_str());
+/// An account's addresses of the view's coin in the order of their text, or the one that is asked for.
+pub(super) fn addresses_of<'a>(
+    view: &LedgerView<'_>,
+    user: &'a User,
+    only: Option<&str>,
+) -> Vec<&'a str> {
+    let all = addresses_in(user, view.coin_id()).map(|known| known.miner.as_str());
     let is_wanted = |address: &&str| only.is_none_or(|only| only.eq_ignore_ascii_case(address));
     let mut wanted: Vec<_> = all.filter(is_wanted).collect();
     wanted.sort_unstable();
@@ -45,7 +50,7 @@ impl Roster {
         only: Option<&str>,
     ) -> Result<Self, StateError> {
         let (mut addresses, mut left, mut is_complete) = (Vec::new(), WORKERS_READ_MAX, true);
-        for address in addresses_of(user, only) {
+        for address in addresses_of(view, user, only) {
             let workers = view.user_workers(user, address, None, left + 1)?;
             if workers.len() > left {
                 is_complete = false;

@@ -39,7 +39,7 @@ impl<'a> Part<'a> {
     /// One for each address of the account, with all of its workers.
     pub(super) fn whole(view: &LedgerView<'_>, user: &'a User) -> Result<Vec<Self>, StateError> {
         let mut parts = Vec::new();
-        for address in addresses_of(user, None) {
+        for address in addresses_of(view, user, None) {
             parts.push(Self {
                 address,
                 workers: Vec::new(),

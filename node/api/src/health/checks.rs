@@ -69,7 +69,7 @@ pub(crate) struct Checks {
     live: Arc<dyn LiveFacts>,
     reader: Reader,
     /// The cluster's newest confirmation: asked for once for all who ask at the same time.
-    quorum: Mutex<Option<(Instant, Condition)>>,
+    quorum: Arc<Mutex<Option<(Instant, Condition)>>>,
 }
 
 impl Checks {
@@ -82,7 +82,17 @@ impl Checks {
             cluster,
             live,
             reader,
-            quorum: Mutex::default(),
+            quorum: Arc::default(),
+        })
+    }
+
+    /// The checks of another coin, which reuse the same confirmations of the quorum.
+    pub(crate) fn for_coin(&self, live: Arc<dyn LiveFacts>, reader: Reader) -> Arc<Self> {
+        Arc::new(Self {
+            cluster: Arc::clone(&self.cluster),
+            live,
+            reader,
+            quorum: Arc::clone(&self.quorum),
         })
     }
 

@@ -15,12 +15,13 @@ use axum::response::Response;
 use axum::routing::get;
 use prometheus::Registry;
 use raftpool_ledger::Cluster;
+use raftpool_ledger::coin::CoinId;
 use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
 use super::{Checks, answer_livez, answer_readyz};
 use crate::facts::LiveFacts;
-use crate::metrics;
+use crate::metrics::Scraped;
 use crate::problem::Problem;
 use crate::reading::Reader;
 use crate::routes;
@@ -45,10 +46,10 @@ const READS_MAX: usize = 4;
 pub struct HealthParts {
     /// The cluster; only read.
     pub cluster: Arc<dyn Cluster>,
-    /// What only the running process knows.
+    /// What only the running process knows, for the default coin.
     pub live: Arc<dyn LiveFacts>,
-    /// The process's metrics.
-    pub registry: Registry,
+    /// The metrics of each coin; those of the default coin are the process's.
+    pub registries: Vec<(CoinId, Registry)>,
 }
 
 /// Why there is no listener for probes.
@@ -68,8 +69,7 @@ pub struct HealthServer(Listening);
 #[derive(Clone)]
 struct Health {
     checks: Arc<Checks>,
-    reader: Reader,
-    registry: Registry,
+    scraped: Scraped,
 }
 
 impl HealthServer {
@@ -101,14 +101,13 @@ fn router(parts: HealthParts) -> Router {
     let HealthParts {
         cluster,
         live,
-        registry,
+        registries,
     } = parts;
     // Probes never ask for an index.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let health = Health {
         checks: Checks::new(cluster, live, reader.clone()),
-        reader,
-        registry,
+        scraped: Scraped::new(reader, registries.into_iter().collect()),
     };
     let no_store = HeaderValue::from_static("no-store");
     Router::new()
@@ -133,7 +132,7 @@ async fn readyz(State(health): State<Health>, uri: Uri) -> Result<Response, Prob
 }
 
 async fn show_metrics(State(health): State<Health>) -> Result<Response, Problem> {
-    metrics::text_of(&health.reader, health.registry).await
+    health.scraped.text().await
 }
 
 async fn unknown_path() -> Problem {

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::coin::{CoinId, CoinParams};
 use raftpool_ledger::reserve::Reserve;
 use raftpool_ledger::view::{
     Accounts, Lateness, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
@@ -20,11 +21,12 @@ use crate::reading::read_at;
 /// 2^64, the unit of scores. Metrics are floats; the exact numbers are in the API.
 const SCORE_ONE: f64 = 18_446_744_073_709_551_616.0;
 
-/// Everything the pool shows to Prometheus besides the request counts.
+/// Everything that one coin shows to Prometheus besides the request counts.
 ///
 /// The registry outlives the API, and the parts of the node hold the registry: it must not keep
 /// them alive in turn. A collector whose node has ended shows nothing.
 pub(crate) struct PoolCollector {
+    coin: CoinId,
     cluster: Weak<dyn Cluster>,
     clock: Arc<dyn Clock>,
     live: Weak<dyn LiveFacts>,
@@ -32,9 +34,11 @@ pub(crate) struct PoolCollector {
 }
 
 struct Books {
+    /// None until the coin has been added.
+    params: Option<CoinParams>,
     totals: Totals,
     accounts: Accounts,
-    open_payout: Option<Payout>,
+    open_payouts: Vec<Payout>,
     is_paused: bool,
     is_credit_due: bool,
     bans: u64,
@@ -48,6 +52,7 @@ struct Books {
 impl PoolCollector {
     /// A collector over the cluster and the node's facts.
     pub(crate) fn new(
+        coin: CoinId,
         cluster: &Arc<dyn Cluster>,
         clock: Arc<dyn Clock>,
         live: &Arc<dyn LiveFacts>,
@@ -57,6 +62,7 @@ impl PoolCollector {
         let desc = Desc::new(name.into(), help.into(), vec![], Default::default())?;
         let (cluster, live) = (Arc::downgrade(cluster), Arc::downgrade(live));
         Ok(Self {
+            coin,
             cluster,
             clock,
             live,
@@ -66,23 +72,27 @@ impl PoolCollector {
 
     fn collect_from(&self, cluster: &dyn Cluster, live: &dyn LiveFacts) -> Vec<MetricFamily> {
         let mut families = Vec::new();
-        let now_ms = self.clock.now_ms();
+        let (now_ms, facts) = (self.clock.now_ms(), live.node());
         let read = read_at(cluster, |view| Books::read(view, now_ms));
-        let is_readable = number(read.is_ok());
-        families.push(gauge(&self.desc.fq_name, &self.desc.help, is_readable));
-        match read {
-            Ok(read) => {
+        // The series of the process exist once, with the default coin.
+        if self.coin.is_default() {
+            let is_readable = number(read.is_ok());
+            families.push(gauge(&self.desc.fq_name, &self.desc.help, is_readable));
+            if let Ok(read) = &read {
                 let help = "Log index at which this scrape was read.";
                 families.push(gauge("raftpool_ledger_index", help, read.index as f64));
-                read.value.collect(now_ms, &mut families);
             }
+            collect_leadership(cluster.leadership(), &mut families);
+            collect_process(&facts, &mut families);
+        }
+        match read {
+            Ok(read) => read.value.collect(now_ms, &mut families),
             Err(error) => tracing::error!(
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for metrics"
             ),
         }
-        collect_leadership(cluster.leadership(), &mut families);
-        collect_node(&live.node(), now_ms, &mut families);
+        collect_chain(&facts, now_ms, &mut families);
         families
     }
 }
@@ -103,10 +113,11 @@ impl Collector for PoolCollector {
 impl Books {
     fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
         Ok(Self {
+            params: view.coin_params()?,
             bans: view.bans_in_force(now_ms)?,
             totals: view.totals()?,
             accounts: view.accounts()?,
-            open_payout: view.open_payout()?,
+            open_payouts: view.open_payouts()?,
             is_paused: view.payouts_paused()?.is_some(),
             is_credit_due: view.is_credit_due(now_ms)?,
             lateness: view.lateness()?,
@@ -117,6 +128,17 @@ impl Books {
     }
 
     fn collect(&self, now_ms: u64, families: &mut Vec<MetricFamily>) {
+        let Some(CoinParams { currency, .. }) = self.params else {
+            return;
+        };
+        families.push(gauges(
+            "raftpool_coin_unit_atomic",
+            "Atomic units in one coin, with the coin's ticker symbol (`symbol`).",
+            [(
+                [("symbol", currency.symbol())],
+                currency.one_atomic() as f64,
+            )],
+        ));
         self.collect_accounts(families);
         if let Some(reserve) = &self.reserve {
             super::reserve::collect(reserve, families);
@@ -223,10 +245,10 @@ impl Books {
             help,
             number(self.is_paused),
         ));
-        let open = self.open_payout.as_ref();
+        let open = &self.open_payouts;
         let is_in = |signed: bool| {
             let is_signed = |payout: &Payout| payout.status == PayoutStatus::Signed;
-            number(open.is_some_and(|payout| is_signed(payout) == signed))
+            number(open.iter().any(|payout| is_signed(payout) == signed))
         };
         families.push(gauges(
             "raftpool_payout_open",
@@ -236,8 +258,10 @@ impl Books {
                 ([("status", "signed")], is_in(true)),
             ],
         ));
-        let help = "Age of the open payout; 0 when none is open.";
-        let age = open.map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
+        let help = "Age of the oldest open payout; 0 when none is open.";
+        let age = open
+            .first()
+            .map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
         families.push(gauge(
             "raftpool_payout_open_age_seconds",
             help,
@@ -254,7 +278,7 @@ fn collect_leadership(leadership: Leadership, families: &mut Vec<MetricFamily>) 
     ));
 }
 
-fn collect_node(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>) {
+fn collect_process(facts: &NodeFacts, families: &mut Vec<MetricFamily>) {
     let revision = facts.build.revision.as_deref().unwrap_or_default();
     let build = [("revision", revision), ("version", &facts.build.version)];
     families.push(gauges(
@@ -268,6 +292,9 @@ fn collect_node(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>
         help,
         seconds(facts.started_at_ms),
     ));
+}
+
+fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>) {
     let daemons = facts.daemons.iter();
     families.push(gauges(
         "raftpool_daemon_healthy",

@@ -40,6 +40,15 @@ pub(super) fn counters<'a, const N: usize>(
     family(name, help, MetricType::COUNTER, metrics.collect())
 }
 
+/// Puts a label before the others in every series of a family.
+pub(super) fn add_label(family: &mut MetricFamily, name: &str, value: &str) {
+    for metric in family.mut_metric() {
+        let mut labels = metric.take_label();
+        labels.insert(0, label(name, value));
+        metric.set_label(labels);
+    }
+}
+
 fn family(name: &str, help: &str, kind: MetricType, metrics: Vec<Metric>) -> MetricFamily {
     let mut family = MetricFamily::default();
     family.set_name(name.into());
@@ -50,11 +59,13 @@ fn family(name: &str, help: &str, kind: MetricType, metrics: Vec<Metric>) -> Met
 }
 
 fn metric_with(labels: &[(&str, &str)]) -> Metric {
-    let pairs = labels.iter().map(|(name, value)| {
-        let mut pair = LabelPair::default();
-        pair.set_name((*name).into());
-        pair.set_value((*value).into());
-        pair
-    });
+    let pairs = labels.iter().map(|(name, value)| label(name, value));
     Metric::from_label(pairs.collect())
+}
+
+fn label(name: &str, value: &str) -> LabelPair {
+    let mut pair = LabelPair::default();
+    pair.set_name(name.into());
+    pair.set_value(value.into());
+    pair
 }

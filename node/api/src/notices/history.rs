@@ -1,6 +1,7 @@
 //! An account's rows of the outbox, with what became of each.
 
 use axum::response::Response;
+use raftpool_ledger::coin::Coin;
 use raftpool_ledger::view;
 
 use crate::accounts::Caller;
@@ -12,7 +13,7 @@ use crate::private::not_kept;
 use crate::problem::Problem;
 use crate::reading::At;
 
-/// Lists the account's notifications from the last 7 days, newest first.
+/// Lists the account's notifications for all coins from the last 7 days, newest first.
 #[utoipa::path(
     get,
     path = "/api/v1/account/notices",
@@ -30,13 +31,23 @@ pub(super) async fn notices(asked: Asked<BackInTime>, caller: Caller) -> Result<
     let (user, BackInTime { before, limit }) = (caller.user, asked.by);
     let found = caller.desk.reader.read(asked.min_index, move |view| {
         let rows = view.user_notices(user, before, limit + 1)?;
-        Ok(PageBack::new(rows, limit, |row| row.id, Notice::from))
+        let coins = view.coins()?;
+        Ok(PageBack::new(
+            rows,
+            limit,
+            |row| row.id,
+            |row| Notice::new(row, &coins),
+        ))
     });
     Ok(not_kept(found.await?))
 }
 
-impl From<view::Notice> for Notice {
-    fn from(row: view::Notice) -> Self {
+impl Notice {
+    pub(super) fn new(row: view::Notice, coins: &[Coin]) -> Self {
+        // The field is 0 for the default coin, which is no coin's number.
+        let coin = coins
+            .iter()
+            .find(|coin| coin.params.id.number() == row.coin);
         let said = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         let subjects = row.facts.iter().map(|fact| NoticeSubject {
             address: said(&fact.miner),
@@ -51,6 +62,7 @@ impl From<view::Notice> for Notice {
             way: Way::of(row.channel()),
             subjects: subjects.collect(),
             more: row.more,
+            coin: coin.map(|coin| coin.name.clone()),
             amount_atomic: (row.amount_atomic > 0).then(|| row.amount_atomic.into()),
             state: match row.state() {
                 view::NoticeState::Waiting => NoticeState::Waiting,

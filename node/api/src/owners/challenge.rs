@@ -1,10 +1,12 @@
-//! The text that an owner signs. It has one form, and is at most 255 bytes long, which is all that a
-//! wallet can sign.
+//! The text that an owner signs. It has one form, and for the default coin is at most 255 bytes long,
+//! which is all that its wallet can sign.
 //!
 //! It names the site and what it is for, so that whoever signs can see it, and the cluster, so that it
 //! is good in no other one that pays to the same address. Programs before version 3 of the commands
 //! make and take another form, which names neither: it is in use until that version is finalized,
 //! because a text may be made by one node and taken by another.
+
+use raftpool_ledger::coin::Coin;
 
 /// Bytes of the number that is used once.
 pub(super) const NONCE_BYTES: usize = 16;
@@ -38,7 +40,7 @@ pub(crate) enum Aim<'a> {
 /// Where a text is good.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Place {
-    /// At a site of one cluster.
+    /// At a site of one cluster, for one coin: `cluster` is the [`scope`].
     Site { site: String, cluster: String },
     /// At whichever pool has this address, as before version 3.
     Pool { address: String },
@@ -49,6 +51,7 @@ pub(super) struct Here<'a> {
     pub(super) miner: &'a str,
     pub(super) pool_address: &'a str,
     pub(super) cluster_id: &'a str,
+    pub(super) coin: &'a Coin,
     /// The pool's sites; empty when none is published, and any will do.
     pub(super) sites: &'a [String],
     /// Whether nodes of the cluster may still make texts of the form before.
@@ -57,9 +60,14 @@ pub(super) struct Here<'a> {
     pub(super) now_ms: u64,
 }
 
-/// The part of a cluster's id that a text names.
-pub(super) fn short(cluster_id: &str) -> &str {
-    cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id)
+/// How a text names a cluster and a coin. Coins may share keys and even addresses, so a signature for
+/// one must not be valid for another. The default coin is not named, as in releases without coins.
+pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
+    let cluster = cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id);
+    match coin.params.id.is_default() {
+        true => cluster.to_owned(),
+        false => format!("{cluster} for {}", coin.name),
+    }
 }
 
 impl Aim<'_> {
@@ -153,8 +161,8 @@ impl Challenge {
             Place::Pool { .. } if !here.takes_old => {
                 return refused("the challenge does not specify a site; request a new one");
             }
-            Place::Site { cluster, .. } if cluster != short(here.cluster_id) => {
-                return refused("the challenge is for another cluster; request a new one");
+            Place::Site { cluster, .. } if *cluster != scope(here.cluster_id, here.coin) => {
+                return refused("the challenge is for another cluster or coin; request a new one");
             }
             Place::Site { site, .. } if !here.sites.is_empty() && !here.sites.contains(site) => {
                 return Err(format!(
@@ -226,7 +234,9 @@ mod tests {
     #[test]
     fn a_text_is_good_for_its_miner_its_site_its_cluster_and_its_time() {
         let sites = ["pool.example".to_owned()];
+        let coin = Coin::default();
         let here = || Here {
+            coin: &coin,
             miner: "xel:a",
             pool_address: "xel:p",
             cluster_id: "0123456789abcdef0123456789abcdef",

@@ -14,6 +14,7 @@ use ipnet::IpNet;
 
 use super::config::{PanelConfig, PanelError, host_of};
 use crate::accounts::Desk;
+use crate::coins::Unserved;
 use crate::guard::HEADERS;
 use crate::problem::{self, Problem};
 use crate::rates::Rates;
@@ -26,7 +27,6 @@ const REQUESTS_PER_MINUTE_MAX: u32 = 1_200;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(super) struct Guard {
-    desk: Desk,
     hosts: Vec<String>,
     allowed_from: Vec<IpNet>,
     proxies: Vec<IpNet>,
@@ -35,15 +35,16 @@ pub(super) struct Guard {
 
 /// Wraps every request.
 pub(super) async fn guard(
-    State(guard): State<Arc<Guard>>,
+    State((guard, desk)): State<(Arc<Guard>, Desk)>,
     mut request: Request,
     next: Next,
 ) -> Response {
-    guard.desk.admit(&mut request);
+    desk.admit(&mut request);
     visitor::unveil(&mut request, &guard.proxies);
     let checked = guard
         .check_visitor(&request)
-        .and_then(|()| guard.check_host(&request));
+        .and_then(|()| guard.check_host(&request))
+        .and_then(|()| Unserved::of(&request).map_or(Ok(()), Err));
     let mut response = match checked {
         Ok(()) => answer(request, next).await.into_response(),
         Err(problem) => problem.into_response(),
@@ -68,9 +69,8 @@ async fn answer(request: Request, next: Next) -> Result<Response, Problem> {
 }
 
 impl Guard {
-    pub(super) fn new(config: &PanelConfig, desk: Desk) -> Result<Self, PanelError> {
+    pub(super) fn new(config: &PanelConfig) -> Result<Self, PanelError> {
         Ok(Self {
-            desk,
             hosts: config.host_names()?,
             allowed_from: config.allowed_from.clone(),
             proxies: config.proxied_from.clone(),

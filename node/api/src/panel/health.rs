@@ -28,9 +28,17 @@ const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 /// The fault of a node whose price feed has no current price.
 pub const PRICE_FAULT: &str = "price";
 
+/// The last part of the key of the finding that a node does not serve miners.
+pub(super) const NOT_SERVING: &str = "not_serving";
+
 /// Fills in the findings of a status, and the health and problems that follow from them.
 pub fn judge(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
+    conclude(cluster);
+}
+
+/// Derives the health and the problems of a status from its findings.
+pub(super) fn conclude(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
     let problems = found.filter(|finding| finding.severity < Severity::Info);
     cluster.problems = problems.map(HealthFinding::line).collect();
@@ -175,7 +183,7 @@ impl Found {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");
-            self.add_about("not_serving", None, summary);
+            self.add_about(NOT_SERVING, None, summary);
         }
         let Some(vitals) = &node.vitals else {
             // An older program tells its errors in words alone.
@@ -320,6 +328,7 @@ impl Found {
             summary,
             runbook: alert.map(|alert| alert.name().into()),
             fault: None,
+            coin: None,
         });
         self.all.last_mut()
     }

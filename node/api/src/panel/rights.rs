@@ -39,6 +39,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
         show(&paths::OPERATOR),
         read(&paths::HEALTH),
         show(&paths::RUNBOOK),
+        read(&paths::COINS),
         read(&paths::STATUS),
         read(&paths::CHANGES),
         read(&paths::SETTINGS),

@@ -1,20 +1,26 @@
 //! Which path of the panel leads where, and the handlers that the socket does not have.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::rejection::PathRejection;
-use axum::extract::{DefaultBodyLimit, Path, State};
+use axum::extract::{DefaultBodyLimit, OriginalUri, Path, State};
 use axum::http::{HeaderMap, Method, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Json, Router, middleware};
+use raftpool_ledger::StateError;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::users::has_second_factor;
+use raftpool_ledger::view::LedgerView;
 
 use super::health::judge;
 use super::rights::{self, RIGHTS};
 use super::runbooks;
 use crate::accounts::{self, Caller};
 use crate::admin::{self, Admin};
+use crate::coins::split_page;
+use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::{Operator, PoolHealth, Runbook};
 use crate::dto::settings;
 use crate::parameters::Asked;
@@ -27,8 +33,7 @@ use crate::site::{self, Site};
 const PAGES: &str = "/panel";
 
 /// What operators ask for, logging in, and the pages.
-pub(super) fn router(admin: Admin, site: Site) -> Router {
-    let site = Arc::new(site);
+pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
     admin::resources()
         .route(paths::OPERATOR.path(), get(operator))
         .route(paths::HEALTH.path(), get(health))
@@ -37,7 +42,9 @@ pub(super) fn router(admin: Admin, site: Site) -> Router {
         .route_layer(middleware::from_fn(rights::judge))
         .merge(accounts::entrance::<Admin>().split_for_parts().0)
         .merge(accounts::invitee::router::<Admin>())
-        .fallback(move |method, uri, headers| page(site, method, uri, headers))
+        .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
+            page(site, method, uri, headers)
+        })
         .method_not_allowed_fallback(admin::wrong_method)
         .layer(DefaultBodyLimit::max(admin::BODY_BYTES_MAX))
         .with_state(admin)
@@ -47,35 +54,45 @@ pub(super) fn router(admin: Admin, site: Site) -> Router {
 async fn operator(
     State(admin): State<Admin>,
     Extension(caller): Extension<Arc<Caller>>,
-) -> Json<Operator> {
+) -> Result<Json<Operator>, Problem> {
     let role = caller.record.role();
     let allowed = RIGHTS
         .iter()
         .filter(|right| right.is_change && right.role <= role);
     let accounts = admin.accounts.as_ref();
-    Json(Operator {
+    Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
         may_post: allowed.map(|right| right.path.clone()).collect(),
-        setting_fields: settings::fields(),
+        setting_fields: settings::fields(&admin.coins.get(admin.coin_id)?.params),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
         now_ms: admin.now_ms(),
-    })
+    }))
 }
 
 /// `GET /admin/v1/health`
 async fn health(State(admin): State<Admin>, asked: Asked) -> Result<At<PoolHealth>, Problem> {
-    let mut cluster = admin.control.status().await;
-    // The status may be a second old, and an operator who has just paused payouts expects to see it.
-    let paused = admin
-        .reader
-        .read(asked.min_index, |view| view.payouts_paused());
-    Ok(paused.await?.map(|paused| {
-        judge(&mut cluster, paused.as_deref(), admin.now_ms());
-        let findings = cluster.findings.clone();
-        PoolHealth { findings, cluster }
-    }))
+    // A status may be a second old, and an operator who has just paused payouts expects to see it.
+    let pauses = admin.reader.read(asked.min_index, pauses).await?;
+    let amend = |coin: CoinId, status: &mut ClusterStatus| {
+        let paused = pauses.value.get(&coin).map(String::as_str);
+        judge(status, paused, admin.now_ms());
+    };
+    let cluster = admin.status_of_all_coins(amend).await;
+    let findings = cluster.findings.clone();
+    Ok(pauses.map(|_| PoolHealth { findings, cluster }))
+}
+
+/// The reason for each coin whose payouts are paused.
+fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError> {
+    let mut reasons = BTreeMap::new();
+    for coin in view.coins()? {
+        if let Some(reason) = view.in_coin(coin.params.id, |view| view.payouts_paused())? {
+            reasons.insert(coin.params.id, reason);
+        }
+    }
+    Ok(reasons)
 }
 
 /// `GET /admin/v1/runbooks/{name}`
@@ -89,8 +106,12 @@ async fn runbook(name: Result<Path<String>, PathRejection>) -> Result<Json<Runbo
 
 /// The public pages have no API here, so they lead to the panel's.
 async fn page(site: Arc<Site>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
-    if method.is_safe() && site::is_page(&uri) && !uri.path().starts_with(PAGES) {
-        return Redirect::to(PAGES).into_response();
+    let (start, rest) = match split_page(uri.path()) {
+        Some((coin, rest)) => (paths::for_coin(PAGES, coin), rest),
+        None => (PAGES.to_owned(), uri.path()),
+    };
+    if method.is_safe() && site::is_page(&uri) && !rest.starts_with(PAGES) {
+        return Redirect::to(&start).into_response();
     }
     site.answer(&method, uri, &headers, &[], None).await
 }

@@ -57,7 +57,7 @@ impl Alert {
     /// The alert for a fault that a node reports; none for those whose own words say what to do.
     pub(super) fn of_fault(kind: &str) -> Option<Self> {
         Some(match kind {
-            "twin" | "address" => return None,
+            "twin" | "address" | "coin" => return None,
             "clock" | "ledger_time" => Self::ClockWrong,
             "disk_low" => Self::DiskLow,
             "disk_full" => Self::DiskFull,

@@ -137,7 +137,7 @@ impl Kind for Address {
             return Ok(Self(text.to_owned()));
         }
         let given = shorten(text);
-        let problem = format!("invalid value \"{given}\": expected an address such as xel:…");
+        let problem = format!("invalid value \"{given}\": expected a wallet address");
         Err(Problem::parameter(name, problem))
     }
 }

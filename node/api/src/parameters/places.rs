@@ -129,7 +129,7 @@ fn address(text: String) -> Result<String, Problem> {
         return Ok(text.to_owned());
     }
     let detail = format!(
-        "invalid address \"{}\": expected letters, digits and one colon, such as xel:…",
+        "invalid address \"{}\": expected letters, digits and at most one colon",
         shorten(text)
     );
     Err(Problem::new(problem::BAD_PATH, detail))

@@ -78,6 +78,7 @@ impl Spend {
             tx_hash: hex::encode(spend.tx_hash),
             topoheight: spend.topoheight,
             fee_atomic: spend.fee_atomic.into(),
+            unexplained_atomic: payees.is_empty().then(|| spend.amount_atomic.into()),
             payees,
         })
     }

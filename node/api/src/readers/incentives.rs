@@ -7,6 +7,7 @@ use raftpool_ledger::incentives::{
     REFERRAL_DAYS, day_of, rebate_bps, start_ms,
 };
 use raftpool_ledger::settings::{fee_bps, offered};
+use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User};
 
 use crate::dto::incentive::{
@@ -77,7 +78,7 @@ impl<'v, 's> Today<'v, 's> {
     }
 
     pub(crate) fn account(&self, user: &User) -> Result<AccountIncentives> {
-        let owned = user.addresses.iter().filter(|each| each.is_owned);
+        let owned = addresses_in(user, self.view.coin_id()).filter(|each| each.is_owned);
         let owned: Vec<&str> = owned.map(|each| each.miner.as_str()).collect();
         let (mut standing, mut addresses) = (None, Vec::new());
         if let Some(&any) = owned.first() {

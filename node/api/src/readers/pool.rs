@@ -2,7 +2,6 @@
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Settings;
-use raftpool_ledger::network::NETWORK_BLOCKS_KEPT;
 use raftpool_ledger::view::LedgerView;
 
 use crate::dto::Hash;
@@ -113,7 +112,7 @@ impl NetworkFees {
         Ok(Self {
             average_fees_atomic: fees.map_or(0, |fees| fees.average_fees_atomic).into(),
             blocks: fees.map_or(0, |fees| fees.blocks),
-            blocks_max: NETWORK_BLOCKS_KEPT,
+            blocks_max: view.coin_params()?.map_or(0, |it| it.network_blocks_kept),
             first_topoheight: fees.map(|fees| fees.first_topoheight),
             last_topoheight: fees.map(|fees| fees.last_topoheight),
             items: samples.into_iter().map(NetworkSample::from).collect(),

@@ -4,7 +4,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 
-use crate::dto::admin::{AdminSettings, Approval, Source, Status, Verified};
+use crate::dto::admin::{AdminSettings, Approval, OpenPayout, Source, Status, Verified};
 use crate::dto::ban::{Ban, Bans, BroadBan, NodeBan};
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterNode;
@@ -41,15 +41,19 @@ impl Status {
         nonce: Option<NonceInsight>,
         leader: Option<ClusterNode>,
     ) -> Result<Self, StateError> {
-        let open = view.open_payout()?;
-        let approval = open.as_ref().and_then(|payout| payout.approval.clone());
-        let first = open
-            .as_ref()
-            .and_then(|payout| payout.first_approval.clone());
-        let approvals = first.into_iter().chain(approval.clone());
-        let needing = open
-            .as_ref()
-            .filter(|payout| payout.awaits_approval() || approval.is_some());
+        let open = view.open_payouts()?;
+        let approval = open.first().and_then(|payout| payout.approval.clone());
+        let (open_payout, approvals, approvals_needed) = match open.first() {
+            Some(payout) => {
+                let oldest = OpenPayout::new(payout.clone());
+                (
+                    Some(oldest.payout),
+                    oldest.approvals,
+                    oldest.approvals_needed,
+                )
+            }
+            None => (None, Vec::new(), 0),
+        };
         let changes = view.audits(None, CHANGES_SHOWN)?;
         Ok(Self {
             source,
@@ -58,13 +62,29 @@ impl Status {
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
             approval: approval.map(Approval::from),
-            approvals: approvals.map(Approval::from).collect(),
-            approvals_needed: needing.map_or(0, |payout| 1 + u32::from(payout.needs_two_approvals)),
+            approvals,
+            approvals_needed,
             nonce,
-            open_payout: open.map(PayoutDetail::from),
+            open_payout,
+            open_payouts: open.into_iter().map(OpenPayout::new).collect(),
             settings: view.settings()?.map(AdminSettings::from),
             changes: changes.into_iter().map(ChangeByHand::from).collect(),
         })
+    }
+}
+
+impl OpenPayout {
+    fn new(payout: view::Payout) -> Self {
+        let approvals = payout.first_approval.iter().chain(&payout.approval);
+        let needs_approval = payout.awaits_approval() || payout.approval.is_some();
+        Self {
+            approvals: approvals.cloned().map(Approval::from).collect(),
+            approvals_needed: match needs_approval {
+                true => 1 + u32::from(payout.needs_two_approvals),
+                false => 0,
+            },
+            payout: PayoutDetail::from(payout),
+        }
     }
 }
 

@@ -14,7 +14,7 @@ use raftpool_ledger::view::{JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_ki
 use super::miners::rewards_of;
 use crate::app::App;
 use crate::dto::payout::MinerPayout;
-use crate::export::miners_accounts;
+use crate::export::{ExportCoin, miners_accounts};
 use crate::parameters::places::{Named, OfMiner};
 use crate::parameters::{Asked, takes};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
@@ -65,7 +65,7 @@ pub(crate) async fn rewards_csv(
         "is_expected",
     ];
     let rows = found.value.into_items();
-    table("rewards", found.index, &head, &rows)
+    table(&app, "rewards", found.index, &head, &rows)
 }
 
 /// Download a miner's latest 10,000 payouts as CSV.
@@ -106,7 +106,7 @@ pub(crate) async fn payouts_csv(
         "debit_atomic",
         "transfer_atomic",
     ];
-    table("payouts", index, &head, &value)
+    table(&app, "payouts", index, &head, &value)
 }
 
 takes! {
@@ -157,7 +157,7 @@ pub(crate) async fn statement_csv(
     let mut head = vec!["index", "kind", "time_ms"];
     head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
     head.extend(miners_accounts());
-    table("statement", index, &head, &value)
+    table(&app, "statement", index, &head, &value)
 }
 
 /// One payout in the table.
@@ -188,18 +188,31 @@ impl From<MinerPayout> for Line {
     }
 }
 
+/// Except for the default coin, the file name and three last columns name the coin.
 fn table(
+    app: &App,
     name: &'static str,
     index: u64,
     head: &[&str],
     rows: &[impl serde::Serialize],
 ) -> Result<Response, Problem> {
+    let (name, coin_head, coin_cells) = match ExportCoin::of(app.coin()?) {
+        Some(coin) => (
+            format!("{}-{name}", coin.name),
+            vec!["coin", "symbol", "decimals"],
+            vec![coin.name, coin.symbol, coin.decimals.to_string()],
+        ),
+        None => (name.to_owned(), Vec::new(), Vec::new()),
+    };
     let mut text = Vec::new();
     let mut writer = TableWriter::new(&mut text);
     // The head is written even when there is no row.
     let written = writer
-        .write_record(head.iter().copied())
-        .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(row)));
+        .write_record(head.iter().copied().chain(coin_head))
+        .and_then(|()| {
+            rows.iter()
+                .try_for_each(|row| writer.serialize(&(row, &coin_cells)))
+        });
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);
     if !written {

@@ -2,6 +2,7 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::compose;
 use raftpool_ledger::state::{Direction, MemoryState};
 use raftpool_ledger::testing::{
@@ -37,6 +38,10 @@ impl<'a> Counting<'a> {
 }
 
 impl StateRead for Counting<'_> {
+    fn coin(&self) -> CoinId {
+        CoinId::DEFAULT
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         self.reads.set(self.reads.get() + 1);
         self.state.get(key)

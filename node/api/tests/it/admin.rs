@@ -79,6 +79,7 @@ fn reserve(pool: &TestPool) -> anyhow::Result<()> {
         }],
         term: 1,
         pool_fee_budget_atomic: 0,
+        ..ReservePayout::default()
     }))?;
     Ok(())
 }

@@ -37,6 +37,16 @@ pub struct TestFacts {
     pub caught_up: Mutex<Condition>,
 }
 
+impl Default for TestFacts {
+    fn default() -> Self {
+        Self {
+            liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
+            template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
+            caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
+        }
+    }
+}
+
 /// A cluster of one whose members are changed by writing down what was asked for.
 #[derive(Default)]
 pub struct TestControl {
@@ -156,8 +166,15 @@ impl TokenIssuer for TestIssuer {
     }
 
     /// A signature is good when its bytes are those at the end of the text.
-    fn check_signature(&self, _: &str, text: &str, signature: &[u8; 64]) -> Result<(), String> {
-        match text.as_bytes().ends_with(signature) {
+    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+        let decoded = hex::decode_to_slice(signature, &mut [0; 64]);
+        decoded.map_err(|_| "expected 128 hex digits".into())
+    }
+
+    fn check_signature(&self, _: &str, text: &str, signature: &str) -> Result<(), String> {
+        let mut bytes = [0; 64];
+        hex::decode_to_slice(signature, &mut bytes).map_err(|_| "expected 128 hex digits")?;
+        match text.as_bytes().ends_with(&bytes) {
             true => Ok(()),
             false => Err("it is of another text, or of another wallet".into()),
         }

@@ -1,6 +1,7 @@
 //! The API over real HTTP, against a ledger in memory that was filled by real commands.
 
 mod access;
+mod account_coins;
 mod accounts;
 mod admin;
 mod answers;
@@ -9,6 +10,7 @@ mod books;
 mod branding;
 mod browser;
 mod chain;
+mod coins;
 mod compatibility;
 mod contract;
 mod corrections;

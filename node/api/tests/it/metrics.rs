@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 use crate::support::{ALICE, TestPool};
 
 /// Reads Prometheus text strictly: every sample belongs to a family that was announced before.
-fn parse(text: &str) -> anyhow::Result<BTreeMap<String, f64>> {
+pub fn parse(text: &str) -> anyhow::Result<BTreeMap<String, f64>> {
     let mut samples = BTreeMap::new();
     let mut family = "";
     for line in text.lines() {

@@ -164,7 +164,11 @@ async fn without_the_key_of_the_address_there_is_no_session() -> anyhow::Result<
     let other_pool = text.replace("xet:pool", "xet:loop");
     let other_pool = code_of(open(&pool, ALICE, &other_pool, &sign(&other_pool)).await?).await?;
     assert_eq!(other_pool, (400, "challenge_refused".into()));
-    for no_signature in ["", "zz", &"0".repeat(126)] {
+    for malformed in ["zz", &"0".repeat(126)] {
+        let refused = code_of(open(&pool, ALICE, &text, malformed).await?).await?;
+        assert_eq!(refused, (400, "bad_body".into()), "{malformed}");
+    }
+    for no_signature in ["", " ", &"0".repeat(513)] {
         let refused = code_of(open(&pool, ALICE, &text, no_signature).await?).await?;
         assert_eq!(refused, (400, "bad_body".into()), "{no_signature}");
     }

@@ -6,7 +6,7 @@ mod incentives;
 mod invitations;
 mod listener;
 mod rights;
-mod scene;
+pub mod scene;
 mod search;
 
 use std::path::Path;

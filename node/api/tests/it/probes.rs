@@ -5,6 +5,7 @@ use std::sync::Arc;
 use anyhow::ensure;
 use raftpool_api::{Condition, HealthParts, HealthServer};
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::coin::CoinId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -22,7 +23,7 @@ impl Probes {
         let parts = HealthParts {
             cluster: pool.cluster.clone(),
             live: pool.facts.clone(),
-            registry: pool.registry.clone(),
+            registries: vec![(CoinId::DEFAULT, pool.registry.clone())],
         };
         let server = HealthServer::start("127.0.0.1:0".parse()?, parts).await?;
         Ok(Self { pool, server })

@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
-use raftpool_api::{AdminParts, AdminServer};
+use raftpool_api::{AdminCoinParts, AdminParts, AdminServer};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::testing::MemoryCluster;
 use reqwest::header::HeaderValue;
 use reqwest::{Method, StatusCode};
@@ -34,19 +35,16 @@ impl AdminSocket {
         Self::with(parts(cluster)).await
     }
 
-    /// With these parts, but for the nodes, bans and payouts, which it keeps for the test.
-    pub async fn with(parts: AdminParts) -> anyhow::Result<Self> {
+    /// With these parts, but for the default coin's nodes, bans and payouts, which it keeps for the test.
+    pub async fn with(mut parts: AdminParts) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
         let control = Arc::new(TestControl::default());
         let bans = Arc::new(TestBans::default());
         let payouts = Arc::new(TestPayouts::default());
-        let parts = AdminParts {
-            control: control.clone(),
-            bans: bans.clone(),
-            payouts: payouts.clone(),
-            ..parts
-        };
+        parts.coins[0].control = control.clone();
+        parts.coins[0].bans = bans.clone();
+        parts.coins[0].payouts = payouts.clone();
         let server = AdminServer::start(&path, parts).await?;
         let http = reqwest::Client::builder()
             .unix_socket(path.as_path())
@@ -146,13 +144,21 @@ pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
     AdminParts {
         cluster: cluster.clone(),
         clock: Arc::new(TestClock),
-        control: Arc::new(TestControl::default()),
         drain: Arc::new(TestDrain::default()),
+        coins: vec![coin_parts(CoinId::DEFAULT)],
+        backups: Arc::new(NoBackups),
+        accounts: None,
+    }
+}
+
+/// What it works with for one coin.
+pub fn coin_parts(id: CoinId) -> AdminCoinParts {
+    AdminCoinParts {
+        id,
+        control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::default()),
         bans: Arc::new(TestBans::default()),
         payouts: Arc::new(TestPayouts::default()),
-        backups: Arc::new(NoBackups),
-        accounts: None,
     }
 }
 

@@ -2,16 +2,17 @@
 
 mod filling;
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use anyhow::{Context, ensure};
 use prometheus::Registry;
 use raftpool_api::{
-    About, AccountParts, Accounts, ApiConfig, ApiParts, ApiServer, ApiTls, Condition, SiteFile,
+    About, AccountParts, Accounts, ApiConfig, ApiParts, ApiServer, ApiTls, CoinParts, SiteFile,
 };
-use raftpool_ledger::command::RejectReason;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Command, RejectReason};
 use raftpool_ledger::testing::{MemoryCluster, finalize_version};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_secrets::Keyring;
@@ -40,6 +41,8 @@ pub struct TestPool {
     pub issuer: Arc<TestIssuer>,
     tls: Option<ApiTls>,
     sequence: AtomicU64,
+    /// The `coin` field of the commands that are proposed.
+    coin: AtomicU32,
 }
 
 /// What the nodes of one pool have in common.
@@ -51,6 +54,7 @@ struct Shared {
     courier: Arc<TestCourier>,
     keys: Option<Keyring>,
     tls: Option<ApiTls>,
+    other_coin: Option<CoinParts>,
 }
 
 /// Stands at [`NOW_MS`] until a test moves it.
@@ -136,6 +140,31 @@ impl TestPool {
         })
     }
 
+    /// A filled pool with accounts that also supports a coin, which has yet to be added.
+    pub async fn supporting(
+        coin: CoinParts,
+        change: impl FnOnce(&mut ApiConfig),
+    ) -> anyhow::Result<Self> {
+        let first = Self::filled().await?;
+        first.propose(finalize_version(1))?;
+        let shared = Shared {
+            cluster: first.cluster.clone(),
+            keys: Some(keys()),
+            // Separate issuers would generate the same secrets.
+            issuer: first.issuer.clone(),
+            other_coin: Some(CoinParts {
+                issuer: first.issuer.clone(),
+                ..coin
+            }),
+            ..Shared::default()
+        };
+        let pool = Self::start(shared, change, |cluster| cluster, axum::Router::new()).await?;
+        Ok(Self {
+            sequence: first.sequence,
+            ..pool
+        })
+    }
+
     /// Another node over the same books, with accounts under these keys.
     pub async fn beside<C: Cluster>(
         &self,
@@ -150,6 +179,7 @@ impl TestPool {
             courier: self.courier.clone(),
             keys: Some(keys),
             tls: self.tls.clone(),
+            other_coin: None,
         };
         Self::start(shared, change, wrap, axum::Router::new()).await
     }
@@ -167,12 +197,9 @@ impl TestPool {
             courier,
             keys,
             tls,
+            other_coin,
         } = shared;
-        let facts = Arc::new(TestFacts {
-            liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
-            template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
-            caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
-        });
+        let facts = Arc::new(TestFacts::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
         // Tests ask far more often than people, and from one address.
@@ -188,33 +215,37 @@ impl TestPool {
             hashing_nice: 0,
         });
         let accounts = accounts.map(Accounts::start).transpose()?;
+        let default = CoinParts {
+            id: CoinId::DEFAULT,
+            live: facts.clone(),
+            control: Arc::new(TestControl::default()),
+            issuer: issuer.clone(),
+            about: about(),
+            registry: registry.clone(),
+        };
         let parts = ApiParts {
             miners,
             tls: tls.clone(),
             accounts: accounts.clone(),
             cluster: wrap(cluster.clone()),
             clock: clock.clone(),
-            registry: registry.clone(),
-            live: facts.clone(),
-            control: Arc::new(TestControl::default()),
-            issuer: issuer.clone(),
-            about: about(),
+            coins: [default].into_iter().chain(other_coin).collect(),
             site: SITE.to_vec(),
         };
         let server = ApiServer::start(config, parts).await?;
-        let http = reqwest::Client::new();
         Ok(Self {
             cluster,
             facts,
             server,
             registry,
-            http,
+            http: reqwest::Client::new(),
             accounts,
             courier,
             clock,
             issuer,
             tls,
             sequence: AtomicU64::new(0),
+            coin: AtomicU32::new(0),
         })
     }
 
@@ -291,10 +322,19 @@ impl TestPool {
         Ok(body)
     }
 
+    /// Proposes the commands of `fill` for another coin.
+    pub fn in_coin<T>(&self, coin: CoinId, fill: impl FnOnce() -> T) -> T {
+        self.coin.store(coin.field(), Ordering::Relaxed);
+        let filled = fill();
+        self.coin.store(0, Ordering::Relaxed);
+        filled
+    }
+
     pub fn propose(&self, body: Body) -> anyhow::Result<Outcome> {
-        let committed = self
-            .cluster
-            .propose_now(compose("test", self.clock.now_ms(), body))?;
+        let committed = self.cluster.propose_now(Command {
+            coin: self.coin.load(Ordering::Relaxed),
+            ..compose("test", self.clock.now_ms(), body)
+        })?;
         match committed.outcome {
             Outcome::Rejected(rejection) => anyhow::bail!("refused: {rejection}"),
             Outcome::SharesCredited { refused, .. } if !refused.is_empty() => {
@@ -312,6 +352,8 @@ fn about() -> About {
         explorer_block_url: Some("https://explorer.example/{hash}".into()),
         address_prefix: "xet",
         block_time_ms: 5_000,
+        algorithm: "XelisHash",
+        family: "xelis",
         miningcore_pool_ids: vec!["xel1".into(), "xel1-solo".into()],
         ..About::default()
     }

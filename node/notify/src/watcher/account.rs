@@ -1,10 +1,11 @@
-//! What is news to one account: the difference between how its workers are and its reports.
+//! What is news to one account in one coin: the difference between how its workers are and its reports.
 
 use std::collections::{BTreeMap, HashMap};
 
 use raftpool_ledger::command::{Fact, Finding, NoticeKind, Role};
 use raftpool_ledger::notices::{REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch};
 use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
+use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{self, LedgerView, NoticeSettings, Report, User, Worker};
 use raftpool_ledger::worker_state::{LOW_PERCENT, Presence, SILENCE_MIN_MS, low_hashrate};
 
@@ -65,7 +66,7 @@ pub(super) fn examine(
         }
     }
     let mut counts = Counts::default();
-    for address in &user.addresses {
+    for address in addresses_in(user, view.coin_id()) {
         // And the one without a name.
         let all = view.user_workers(
             user,
@@ -97,8 +98,12 @@ pub(super) fn examine(
 }
 
 impl Account<'_> {
-    /// To operators, and to whoever has asked for it.
+    /// To operators, and to whoever has asked for it and may be affected.
     fn slump(&mut self) {
+        let is_operator = self.user.role() >= Role::Viewer;
+        if !is_operator && !self.uses_coin() {
+            return;
+        }
         let could_be_told = |since_ms: &u64| {
             let mut contacts = self.settings.contacts.iter();
             contacts.any(|contact| (1..since_ms + SPAN_MS).contains(&contact.confirmed_at_ms))
@@ -112,7 +117,7 @@ impl Account<'_> {
             ..Fact::default()
         };
         if !self.switch(NoticeKind::PoolOutage, &fact).is_on {
-            if self.user.role() < Role::Viewer {
+            if !is_operator {
                 return;
             }
             fact.set_kind(NoticeKind::Alarm);
@@ -124,6 +129,15 @@ impl Account<'_> {
             Some(fact),
             2 * DAY_MS,
         );
+    }
+
+    /// An account without addresses counts as a user of the default coin.
+    fn uses_coin(&self) -> bool {
+        let coin = self.view.coin_id();
+        match self.user.addresses.is_empty() {
+            true => coin.is_default(),
+            false => addresses_in(self.user, coin).next().is_some(),
+        }
     }
 
     fn worker(&mut self, subject: &Fact, worker: &Worker, presence: &Presence) -> view::Result<()> {

@@ -30,7 +30,7 @@ pub(super) fn webhook(
     message: &Message,
     now_ms: u64,
 ) -> Result<Request, Failure> {
-    let data = json!({
+    let mut data = json!({
         "pool": pool,
         "title": message.title,
         "text": message.text,
@@ -38,6 +38,9 @@ pub(super) fn webhook(
         "facts": message.facts,
         "more": message.more,
     });
+    if let Some(coin) = &message.coin {
+        data["coin"] = json!(coin);
+    }
     let body = json!({ "type": message.kind, "data": data }).to_string();
     let (id, now_s) = (format!("msg_{}", message.id), now_ms / 1_000);
     let mut head = post(url, JSON)

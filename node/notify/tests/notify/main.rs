@@ -7,6 +7,7 @@ mod pool;
 mod relay;
 mod services;
 
+mod coins;
 mod contacts;
 mod guard;
 mod kills;

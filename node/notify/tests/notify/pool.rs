@@ -1,14 +1,16 @@
 //! A pool in memory with the real ledger, accounts, and a clock that the test moves.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 use prometheus::{Registry, TextEncoder};
 use raftpool_ledger::cluster::{self, BoxFuture, Leadership};
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Channel, Fact, Finding, NoticeKind, RaiseNotices, Share};
+use raftpool_ledger::command::{Channel, Command, Fact, Finding, NoticeKind, RaiseNotices, Share};
 use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notice, NoticeState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
@@ -22,29 +24,30 @@ pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
 pub struct Program {
-    pub alarms: Mutex<Option<Vec<Alarm>>>,
-    pub share_interval_ms: Mutex<u64>,
+    /// The alarms of a coin without an entry are not known.
+    pub alarms: Mutex<BTreeMap<CoinId, Vec<Alarm>>>,
+    pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
 }
 
 impl Host for Program {
-    fn alarms(&self) -> BoxFuture<'_, Option<Vec<Alarm>>> {
-        Box::pin(async { self.alarms.lock().clone() })
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+        Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
     }
 
-    fn share_interval_ms(&self) -> u64 {
-        *self.share_interval_ms.lock()
+    fn share_interval_ms(&self, coin: CoinId) -> u64 {
+        self.share_intervals_ms
+            .lock()
+            .get(&coin)
+            .copied()
+            .unwrap_or(0)
     }
 
-    fn transaction_url(&self, hash: &str) -> Option<String> {
-        Some(format!("https://explorer.test/tx/{hash}"))
+    fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {
+        Some(format!("https://explorer.test/{}/{hash}", coin.name))
     }
 
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
         Some(format!("https://pool.test/off/{user}/{contact}"))
-    }
-
-    fn amount(&self, atomic: u64) -> String {
-        format!("{atomic} units")
     }
 }
 
@@ -115,10 +118,16 @@ impl Pool {
 
     #[track_caller]
     pub fn apply(&self, body: Body) {
-        let done = self
-            .cluster
-            .propose_now(compose("test", self.now_ms(), body))
-            .unwrap();
+        self.apply_in(CoinId::DEFAULT, body);
+    }
+
+    #[track_caller]
+    pub fn apply_in(&self, coin: CoinId, body: Body) {
+        let command = Command {
+            coin: coin.field(),
+            ..compose("test", self.now_ms(), body)
+        };
+        let done = self.cluster.propose_now(command).unwrap();
         assert!(!matches!(done.outcome, Outcome::Rejected(_)), "{done:?}");
     }
 
@@ -127,7 +136,11 @@ impl Pool {
     }
 
     pub fn batch(&self, shares: Vec<Share>) -> Body {
-        let last = self.read(|view| view.batches_of_node(1));
+        self.batch_in(CoinId::DEFAULT, shares)
+    }
+
+    pub fn batch_in(&self, coin: CoinId, shares: Vec<Share>) -> Body {
+        let last = self.read(|view| view.in_coin(coin, |view| view.batches_of_node(1)));
         testing::credit_shares(last.unwrap_or_default().1 + 1, shares)
     }
 

@@ -1,5 +1,6 @@
 //! What people read, and what a stranger's name for a worker cannot do to it.
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ConfirmPayout, HoldAddress, Payee, ReservePayout, SignPayout};
 use raftpool_ledger::testing;
@@ -81,34 +82,45 @@ async fn a_workers_name_stays_text_in_every_way() {
     );
 }
 
-async fn pay(pool: &Pool, number: u8) {
+/// Pays 2,000 atomic units.
+pub async fn pay(pool: &Pool, coin: CoinId, miner: &str, number: u8) {
     let (payout_id, tx_hash) = (number.into(), vec![number; 32]);
     let payees = vec![Payee {
-        address: address(1),
+        address: miner.into(),
         debit_atomic: 2_020,
         transfer_atomic: 2_000,
     }];
-    pool.apply(Body::ReservePayout(ReservePayout {
-        payout_id,
-        nonce: payout_id,
-        payees,
-        term: 1,
-        ..ReservePayout::default()
-    }));
-    pool.apply(Body::SignPayout(SignPayout {
-        payout_id,
-        tx_hash: tx_hash.clone(),
-        tx: vec![number],
-        fee_atomic: 7,
-        reference_topoheight: 9,
-        term: 1,
-    }));
-    pool.apply(Body::ConfirmPayout(ConfirmPayout {
-        payout_id,
-        tx_hash,
-        block_hash: vec![9; 32],
-        topoheight: 40,
-    }));
+    pool.apply_in(
+        coin,
+        Body::ReservePayout(ReservePayout {
+            payout_id,
+            nonce: payout_id,
+            payees,
+            term: 1,
+            ..ReservePayout::default()
+        }),
+    );
+    pool.apply_in(
+        coin,
+        Body::SignPayout(SignPayout {
+            payout_id,
+            tx_hash: tx_hash.clone(),
+            tx: vec![number],
+            fee_atomic: 7,
+            reference_topoheight: 9,
+            coin_data: Vec::new(),
+            term: 1,
+        }),
+    );
+    pool.apply_in(
+        coin,
+        Body::ConfirmPayout(ConfirmPayout {
+            payout_id,
+            tx_hash,
+            block_hash: vec![9; 32],
+            topoheight: 40,
+        }),
+    );
     pool.service().sweep().await.unwrap();
 }
 
@@ -119,7 +131,7 @@ async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
     pool.apply(testing::settle_block([1; 32], 100_000, 9));
     let mut told = Vec::new();
     for number in 1..=3 {
-        pay(&pool, number).await;
+        pay(&pool, CoinId::DEFAULT, &address(1), number).await;
         told.extend(pool.told().await);
         pool.pass(20);
     }
@@ -132,13 +144,13 @@ async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
     pool.service().sweep().await.unwrap();
     told.extend(pool.told().await);
     let paid = |minute: &str, payout: &str| {
-        let link = format!("https://explorer.test/tx/{}", payout.repeat(32));
-        format!("Paid 2000 units to ...miner1 on 30 Mar 12:{minute} UTC. Transaction: {link}")
+        let link = format!("https://explorer.test/xelis/{}", payout.repeat(32));
+        format!("Paid 0.00002 XEL to ...miner1 on 30 Mar 12:{minute} UTC. Transaction: {link}")
     };
     let expected = [
-        &format!("2000 units paid | {}", paid("00", "01")),
+        &format!("0.00002 XEL paid | {}", paid("00", "01")),
         &format!(
-            "4000 units paid | {}\n{}",
+            "0.00004 XEL paid | {}\n{}",
             paid("20", "02"),
             paid("40", "03")
         ),

@@ -1,5 +1,6 @@
 //! Shares go into the real ledger minute by minute, and webhooks get what the watcher makes of them.
 
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{
@@ -76,7 +77,7 @@ impl Farm {
     }
 }
 
-fn make_operator(pool: &Pool) {
+pub fn make_operator(pool: &Pool) {
     pool.apply(testing::manage_user(
         1,
         Action::SetRole(Role::Viewer.into()),
@@ -155,7 +156,7 @@ async fn a_banned_worker_is_reported_as_banned() {
 async fn a_longer_share_interval_is_not_reported_as_silence_and_a_stop_still_is() {
     let mut farm = Farm::of(1).await;
     farm.run(120, &[(1, "rig", 12)]).await;
-    *farm.pool.program.share_interval_ms.lock() = 120_000;
+    *farm.pool.program.share_intervals_ms.lock() = [(CoinId::DEFAULT, 120_000)].into();
     assert_eq!(farm.run(38, &[]).await, NOTHING);
     let [told] = farm.run(3, &[]).await.try_into().unwrap();
     assert!(told.contains("Offline: rig"), "{told}");
@@ -266,7 +267,8 @@ async fn operators_hear_once_of_an_alarm_that_lasts_and_of_its_end() {
         let mut watch = AlarmWatch::new(pool.service().into());
         for look in looks.chars() {
             let alarms = vec![alarm.clone(); usize::from(look == '+')];
-            *pool.program.alarms.lock() = (look != '?').then_some(alarms);
+            let known = (look != '?').then_some((CoinId::DEFAULT, alarms));
+            *pool.program.alarms.lock() = known.into_iter().collect();
             watch.look().await.unwrap();
             told.extend(pool.told().await);
             pool.pass(1);

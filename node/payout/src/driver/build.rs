@@ -1,18 +1,17 @@
 //! Has the wallet build a payout's transaction, and stores the signed bytes. Nothing is sent here.
 
 use raftpool_ledger::command::{SignPayout, command::Body};
-use raftpool_ledger::text::xel;
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
+use crate::chain::slots::TakenSlot;
+use crate::chain::{NotBuilt, SignedTransaction};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
-use crate::xelis::slots::TakenSlot;
-use crate::xelis::{NotBuilt, SignedBytes};
 
 /// Failed builds of one payout that fewer payees, or others, may help.
 #[derive(Debug, Default)]
@@ -46,7 +45,7 @@ impl PayoutDriver {
         term: u64,
     ) -> Result<PayoutStep, Obstacle> {
         let tip = self.ctx.synced_tip(&self.alarms).await?;
-        let nonces = self.ctx.chain.nonces().await?;
+        let nonces = self.ctx.chain.slot_of(payout, &tip).await?;
         let slot = nonces.state_of(payout.nonce);
         if slot.is_used_for_good() {
             return self
@@ -56,7 +55,7 @@ impl PayoutDriver {
         if !slot.is_free() {
             return Err(nonces.unsettled());
         }
-        self.memory.taken.forget(&payout.nonce);
+        self.lane.taken.forget(&payout.nonce);
         self.alarms.clear(AlarmKind::ForeignSpend);
         if let Some(held) = self.held_payee(payout)? {
             return self
@@ -70,7 +69,7 @@ impl PayoutDriver {
         if let Some(reason) = &snapshot.paused {
             return Err(Obstacle::Paused(reason.clone()));
         }
-        let builds = self.memory.builds.of(payout);
+        let builds = self.lane.builds.of(payout);
         if builds.failed >= self.ctx.config.builds_max {
             return self.release_unbuilt(payout, term).await;
         }
@@ -109,10 +108,16 @@ impl PayoutDriver {
         self.alarms.clear(AlarmKind::BuildFailing);
         let (tx_hash, fee_atomic) = (hex::encode(built.tx_hash), built.fee_atomic);
         let reference_topoheight = built.reference_topoheight;
+        // The wallet's history will not name the payees, so after a restore only the log can.
+        for payee in payout.payees.iter().filter(|_| !payout.inputs.is_empty()) {
+            let (address, amount_atomic) = (&payee.address, payee.transfer_atomic);
+            tracing::info!(tx_hash, address, amount_atomic, "payout transfer");
+        }
         let body = Body::SignPayout(SignPayout {
             payout_id: payout.id,
             tx_hash: built.tx_hash.to_vec(),
             tx: built.bytes,
+            coin_data: built.coin_data,
             fee_atomic,
             reference_topoheight,
             term,
@@ -145,7 +150,7 @@ impl PayoutDriver {
         &self,
         payout: &Payout,
         topoheight: u64,
-    ) -> Result<SignedBytes, NotBuilt> {
+    ) -> Result<SignedTransaction, NotBuilt> {
         let transfers = self.ctx.chain.transfers(&payout.payees);
         let transfers = transfers.map_err(NotBuilt::Payee)?;
         let ready = self.ready_wallet(topoheight).await;
@@ -153,22 +158,32 @@ impl PayoutDriver {
         let forgotten = wallet.forget_unsent().await;
         forgotten.map_err(NotBuilt::Unreachable)?;
         // What blocks ask for now, and not what they asked for at the reservation.
-        let required_atomic = wallet.fee_atomic(&transfers).await?;
+        let required_atomic = wallet.fee_atomic(&transfers, &payout.inputs).await?;
         let budget_atomic = payout.fee_budget_atomic();
         if required_atomic > budget_atomic {
-            return Err(NotBuilt::TooDear(format!(
-                "the network fee has risen to {}, but only {} is budgeted",
-                xel(required_atomic),
-                xel(budget_atomic)
-            )));
+            return Err(self.over_budget(required_atomic, budget_atomic));
         }
         let percent = u64::from(self.ctx.config.fee_signed_percent);
         let fee_atomic = required_atomic.saturating_mul(percent).div_ceil(100);
         let fee_atomic = fee_atomic.clamp(required_atomic, budget_atomic);
         self.ctx.at(PayoutPoint::BeforeBuild);
-        let built = wallet.build(payout, &transfers, fee_atomic).await;
+        let built = wallet.build(payout, fee_atomic).await;
         self.ctx.at(PayoutPoint::AfterBuild);
-        built
+        let built = built?;
+        // Some wallets choose the fee themselves.
+        if built.fee_atomic > budget_atomic {
+            return Err(self.over_budget(built.fee_atomic, budget_atomic));
+        }
+        Ok(built)
+    }
+
+    fn over_budget(&self, fee_atomic: u64, budget_atomic: u64) -> NotBuilt {
+        let currency = self.ctx.chain.currency;
+        NotBuilt::TooDear(format!(
+            "the network fee has risen to {}, but only {} is budgeted",
+            currency.amount(fee_atomic),
+            currency.amount(budget_atomic)
+        ))
     }
 
     /// Fewer payees, or others, would not help: the payout waits for the wallet, and an alarm
@@ -209,7 +224,7 @@ impl PayoutDriver {
     }
 
     fn not_built(&mut self, payout: &Payout, refused: bool, reason: String) -> Obstacle {
-        let builds = self.memory.builds.of(payout);
+        let builds = self.lane.builds.of(payout);
         builds.failed = builds.failed.saturating_add(1);
         builds.all_refused &= refused;
         builds.reason.clone_from(&reason);
@@ -237,14 +252,14 @@ impl PayoutDriver {
         payout: &Payout,
         term: u64,
     ) -> Result<PayoutStep, Obstacle> {
-        let builds = self.memory.builds.of(payout);
+        let builds = self.lane.builds.of(payout);
         let (reason, refused) = (builds.reason.clone(), builds.all_refused);
         let released = self.release(payout, term, reason.clone()).await?;
         let quarantine = self.ctx.config.payee_quarantine;
         self.memory
             .suspicion
             .not_built(&payout.payees, refused, &reason, quarantine);
-        self.memory.builds = Builds::default();
+        self.lane.builds = Builds::default();
         self.refresh_quarantine();
         self.retry_later(reason);
         Ok(released)

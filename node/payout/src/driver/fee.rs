@@ -29,21 +29,22 @@ impl PayoutDriver {
         let stored = &payout.variants[variant];
         let (tx, fee_atomic) = (hex::encode(stored.tx_hash), stored.fee_atomic);
         let config = &self.ctx.config;
-        if !self.memory.standstill.has_lasted(config.standstill_max) {
-            self.memory.required_fee = None;
+        if !self.lane.standstill.has_lasted(config.standstill_max) {
+            self.lane.required_fee = None;
             return Obstacle::Pending(tx);
         }
         let is_fresh = |(at, _): &(Instant, _)| at.elapsed() < config.resend_interval;
-        let estimate = match self.memory.required_fee.filter(is_fresh) {
+        let estimate = match self.lane.required_fee.filter(is_fresh) {
             Some(known) => known,
             None => (Instant::now(), self.required_fee(payout).await),
         };
-        self.memory.required_fee = Some(estimate);
+        self.lane.required_fee = Some(estimate);
         match estimate.1 {
             Some(required_atomic) if required_atomic > fee_atomic => Obstacle::Underpriced {
                 tx,
                 fee_atomic,
                 required_atomic,
+                currency: self.ctx.chain.currency,
             },
             _ => Obstacle::Pending(tx),
         }
@@ -53,7 +54,7 @@ impl PayoutDriver {
         let chain = &self.ctx.chain;
         let transfers = chain.transfers(&payout.payees).ok()?;
         let wallet = chain.ready_wallet(None).await.ok()?;
-        let estimate = wallet.fee_atomic(&transfers);
+        let estimate = wallet.fee_atomic(&transfers, &payout.inputs);
         let patience = self.ctx.config.wallet_patience;
         tokio::time::timeout(patience, estimate).await.ok()?.ok()
     }

@@ -1,17 +1,19 @@
-//! Opens a payout: only when it is due, everything earlier is final, and the wallet covers it.
+//! Opens a payout: only when it is due, a slot is free, and the wallet covers it.
 
+use raftpool_coin::payout::Slots;
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
 
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
+use crate::chain::PoolWallet;
+use crate::chain::slots::{Nonces, SlotHistory, TakenSlot};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
+use crate::plan::claims::Claims;
 use crate::plan::{Planned, Planner, Rules};
 use crate::status::PayoutStep;
-use crate::xelis::slots::SlotHistory;
-use crate::xelis::{Holdings, PoolWallet};
 
 impl PayoutDriver {
     /// Whether a payout is due, from the ledger alone: no daemon or wallet is bothered before.
@@ -20,6 +22,9 @@ impl PayoutDriver {
         if let Some(reason) = &snapshot.paused {
             return Err(Obstacle::Paused(reason.clone()));
         }
+        if snapshot.is_full() {
+            return Err(Obstacle::OpenLimit(snapshot.open.len()));
+        }
         self.check_retry()?;
         let is_searching = !self.memory.suspicion.suspects().is_empty();
         let wait_ms = snapshot.due_in_ms(settings, is_searching, self.ctx.now_ms());
@@ -27,7 +32,7 @@ impl PayoutDriver {
             return Err(Obstacle::NotDue(wait_ms));
         }
         self.refresh_quarantine();
-        self.check_candidates(&Rules::of(settings, snapshot))
+        self.check_candidates(&Rules::of(settings, snapshot, self.ctx.chain.coin.params()))
     }
 
     pub(super) async fn reserve(
@@ -38,29 +43,41 @@ impl PayoutDriver {
         self.check_due(snapshot)?;
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
         let tip = self.ctx.synced_tip(&self.alarms).await?;
-        let slot = self.ctx.chain.nonces().await?.free_slot()?;
-        if let Some(stop) = self.check_history(snapshot, slot).await? {
-            return Ok(stop);
+        let payout_id = snapshot.next_payout_id;
+        let mut slot = payout_id;
+        if let Slots::Nonces(account) = self.ctx.chain.coin.slots() {
+            slot = Nonces::read(account).await?.free_slot()?;
+            if let Some(stop) = self.check_history(snapshot, slot).await? {
+                return Ok(stop);
+            }
         }
         let wallet = self.ready_wallet(tip.topoheight).await?;
-        let held = self.check_solvency(snapshot, &wallet).await?;
-        let rules = Rules::of(settings, snapshot);
-        let Planned {
-            payees,
-            pool_fee_budget_atomic,
-        } = self.plan_payout(&rules, &wallet).await?;
+        if let Some(stop) = self.check_spends(snapshot, &wallet).await? {
+            return Ok(stop);
+        }
+        let (held, owed_atomic) = self.check_solvency(snapshot, &wallet).await?;
+        let rules = Rules::of(settings, snapshot, self.ctx.chain.coin.params());
+        let planned = self.plan_payout(snapshot, &rules, &wallet).await?;
+        let pool_fee_budget_atomic = planned.pool_fee_budget_atomic;
         self.check_covered(
+            snapshot,
             held,
-            snapshot.owed_atomic() + u128::from(pool_fee_budget_atomic),
+            owed_atomic + u128::from(pool_fee_budget_atomic),
         )?;
-        let payout_id = snapshot.next_payout_id;
-        let (count, amount_atomic) = totals(&payees);
+        let (count, amount_atomic) = totals(&planned.payees);
+        let abandoned = snapshot.executable_abandoned.iter().map(|payout| payout.id);
         let body = Body::ReservePayout(ReservePayout {
             payout_id,
             nonce: slot,
-            payees,
+            payees: planned.payees,
             term,
             pool_fee_budget_atomic,
+            inputs: planned.inputs.iter().map(|input| input.to_vec()).collect(),
+            reserved_height: planned.inputs.first().map_or(0, |_| tip.topoheight),
+            continues_round: planned.continues_round,
+            defunct_payout_ids: abandoned
+                .filter(|id| self.memory.defunct.contains(id))
+                .collect(),
         });
         let (before, after) = (PayoutPoint::BeforeReserve, PayoutPoint::AfterReserve);
         let proposal = Proposal {
@@ -106,8 +123,48 @@ impl PayoutDriver {
         if let SlotHistory::Unexplained(taken) = history {
             return self.slot_taken(snapshot, taken).await.map(Some);
         }
-        self.memory.taken.clear();
+        self.lane.taken.clear();
         self.alarms.clear(AlarmKind::ForeignSpend);
+        self.alarms.clear(AlarmKind::UnexplainedNonce);
+        Ok(None)
+    }
+
+    /// Without nonces, only the wallet's history shows a payment that the ledger lacks. Each reservation
+    /// checks the history since the previous one.
+    async fn check_spends(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        wallet: &PoolWallet,
+    ) -> Result<Option<PayoutStep>, Obstacle> {
+        if !self.ctx.chain.has_outputs() {
+            return Ok(None);
+        }
+        let (newest, accepted) = self.ctx.read(|view| {
+            Ok((
+                view.payouts(None, 1)?.pop(),
+                view.payout_unexplained_nonce()?,
+            ))
+        })?;
+        // Before the first payout, the wallet may have a past of its own.
+        let Some(newest) = newest else {
+            return Ok(None);
+        };
+        let lag_max = self.ctx.config.wallet_lag_max;
+        let from = newest.reserved_height.saturating_sub(lag_max).max(accepted);
+        let mut spends = wallet.spends(from).await?;
+        spends.retain(|spend| spend.topoheight >= from);
+        spends.sort_by_key(|spend| spend.topoheight);
+        for spend in spends.iter().rev() {
+            if self
+                .ctx
+                .read(|view| view.payout_id_of(&spend.hash))?
+                .is_none()
+            {
+                let taken = TakenSlot::of_unknown(spend.hash, spend.topoheight);
+                return self.slot_taken(snapshot, taken).await.map(Some);
+            }
+        }
+        self.lane.taken.clear();
         self.alarms.clear(AlarmKind::UnexplainedNonce);
         Ok(None)
     }
@@ -120,50 +177,6 @@ impl PayoutDriver {
                 .raise(AlarmKind::NonceBehind, detail, self.ctx.now_ms());
         }
         obstacle
-    }
-
-    /// The wallet must hold all that the pool owes, not only what this payout takes.
-    async fn check_solvency(
-        &mut self,
-        snapshot: &LedgerSnapshot,
-        wallet: &PoolWallet,
-    ) -> Result<Holdings, Obstacle> {
-        wallet.forget_unsent().await?;
-        let held = wallet.holdings(&snapshot.maturing).await?;
-        let metric = |amount: u64| i64::try_from(amount).unwrap_or(i64::MAX);
-        let metrics = &self.ctx.metrics;
-        metrics.wallet_atomic.set(metric(held.balance_atomic));
-        metrics.unsettled_atomic.set(metric(held.unsettled_atomic));
-        self.check_covered(held, snapshot.owed_atomic())?;
-        Ok(held)
-    }
-
-    /// A wallet that is too poor only without what is not settled pays nobody either; wallet and
-    /// daemon may differ about the newest blocks for a moment, so that the alarm comes later.
-    fn check_covered(&mut self, held: Holdings, owed_atomic: u128) -> Result<(), Obstacle> {
-        let Holdings {
-            balance_atomic,
-            unsettled_atomic,
-            ..
-        } = held;
-        let settled_atomic = balance_atomic.saturating_sub(unsettled_atomic);
-        if u128::from(settled_atomic) >= owed_atomic {
-            self.memory.short.clear();
-            self.alarms.clear(AlarmKind::Insolvent);
-            return Ok(());
-        }
-        let obstacle = Obstacle::Insolvent {
-            balance_atomic,
-            unsettled_atomic,
-            owed_atomic,
-        };
-        let seen = self.memory.short.add(&());
-        if u128::from(balance_atomic) < owed_atomic || seen >= self.ctx.config.foreign_sightings {
-            let kind = AlarmKind::Insolvent;
-            self.alarms
-                .raise(kind, obstacle.to_string(), self.ctx.now_ms());
-        }
-        Err(obstacle)
     }
 
     /// Fails when nobody may be paid now.
@@ -179,10 +192,12 @@ impl PayoutDriver {
     /// Plans, and has an operator told when the pool cannot bear its part.
     async fn plan_payout(
         &mut self,
+        snapshot: &LedgerSnapshot,
         rules: &Rules,
         wallet: &PoolWallet,
     ) -> Result<Planned, Obstacle> {
-        let planned = self.planner().plan(rules, wallet).await;
+        let attempts = Claims::attempts(snapshot, &self.memory.defunct);
+        let planned = self.planner().plan(rules, wallet, &attempts).await;
         self.refresh_quarantine();
         match &planned {
             Err(obstacle @ Obstacle::PoolFeesTooLow { .. }) => {
@@ -207,12 +222,13 @@ impl PayoutDriver {
 
     pub(super) fn refresh_quarantine(&mut self) {
         self.memory.suspicion.refresh();
+        // The quarantine outlives the payout that led to it.
+        let alarms = self.alarms.scoped(0);
         match self.memory.suspicion.left_out() {
             Some((_, detail)) => {
-                self.alarms
-                    .raise(AlarmKind::PayeeQuarantined, detail, self.ctx.now_ms());
+                alarms.raise(AlarmKind::PayeeQuarantined, detail, self.ctx.now_ms());
             }
-            None => self.alarms.clear(AlarmKind::PayeeQuarantined),
+            None => alarms.clear(AlarmKind::PayeeQuarantined),
         }
     }
 }

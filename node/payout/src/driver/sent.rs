@@ -3,25 +3,11 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use raftpool_coin::payout::Answer;
 use raftpool_ledger::view::{Payout, Variant};
 use tokio::time::Instant;
 
 use crate::decision::Sent;
-
-/// What the daemons made of a transaction. None of it is proof of anything.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Answer {
-    /// It waits, or was executed already.
-    Taken,
-    /// Another pending transaction has its slot, or the slot does not fit.
-    SlotContested,
-    /// They may take it later.
-    TryLater,
-    /// They do not want it.
-    Refused,
-    /// Whether it arrived is not known.
-    Unknown,
-}
 
 #[derive(Debug, Default)]
 pub(super) struct SentLog {

@@ -1,18 +1,18 @@
 //! Follows a payout whose signed bytes are stored, by the decision table.
 
+use raftpool_coin::payout::Answer;
 use raftpool_ledger::command::{ConfirmPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
+use crate::chain::slots::{Nonces, TakenSlot};
 use crate::context::Proposal;
 use crate::decision::{Bounds, Decision, Execution, Facts, decide};
-use crate::driver::sent::Answer;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
-use crate::xelis::slots::{Nonces, TakenSlot};
 
 /// One look at the chain as it bears on a signed payout.
 struct Look {
@@ -29,22 +29,22 @@ impl PayoutDriver {
         payout: &Payout,
         term: u64,
     ) -> Result<PayoutStep, Obstacle> {
-        self.memory.sent.begin(payout);
+        self.lane.sent.begin(payout);
         let look = self.look_at(payout).await?;
         let config = &self.ctx.config;
-        let sent = self.memory.sent.of(payout, config.resend_interval);
+        let sent = self.lane.sent.of(payout, config.resend_interval);
         let bounds = Bounds {
             refusals_max: config.refusals_max,
             variants_max: usize::try_from(config.variants_max).unwrap_or(usize::MAX),
         };
         let decision = decide(&look.facts, &sent, bounds);
         let (stable, now_ms) = (look.facts.stable_topoheight, self.ctx.now_ms());
-        self.memory.slot = Some(look.nonces.shown(payout, stable, now_ms));
+        self.lane.slot = Some(look.nonces.shown(payout, stable, now_ms));
         if !matches!(decision, Decision::Confirm { .. }) {
             self.alarms.clear(AlarmKind::DaemonsDisagree);
         }
         if decision != Decision::ForeignSpend {
-            self.memory.taken.forget(&payout.nonce);
+            self.lane.taken.forget(&payout.nonce);
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
         self.follow(snapshot, payout, term, decision, &look).await
@@ -97,7 +97,7 @@ impl PayoutDriver {
                 self.note_exhausted(payout, exhausted);
                 Err(Obstacle::AwaitResend {
                     tx: hash(variant),
-                    answer: self.memory.sent.answer(payout.variants[variant].tx_hash),
+                    answer: self.lane.sent.answer(payout.variants[variant].tx_hash),
                 })
             }
             Decision::BuildVariant => {
@@ -120,8 +120,8 @@ impl PayoutDriver {
 
     /// Seen often enough, and unknown to every daemon: the payout can be abandoned.
     fn note_used_by_another(&mut self, slot: u64) {
-        let seen = self.memory.taken.count(&slot);
-        if let Some(facts) = &mut self.memory.slot {
+        let seen = self.lane.taken.count(&slot);
+        if let Some(facts) = &mut self.lane.slot {
             facts.is_used_by_another = seen >= self.ctx.config.foreign_sightings;
         }
     }
@@ -129,7 +129,7 @@ impl PayoutDriver {
     async fn look_at(&self, payout: &Payout) -> Result<Look, Obstacle> {
         let chain = &self.ctx.chain;
         let before = self.ctx.synced_tip(&self.alarms).await?;
-        let nonces = chain.nonces().await?;
+        let nonces = chain.slot_of(payout, &before).await?;
         let executions = chain.executions(payout).await?;
         let pending = match executions.iter().any(Option::is_some) {
             true => vec![false; executions.len()],
@@ -187,7 +187,7 @@ impl PayoutDriver {
         self.ctx.at(PayoutPoint::BeforeSend);
         let (answer, text) = self.ctx.chain.submit(&stored.tx).await;
         self.ctx.at(PayoutPoint::AfterSend);
-        self.memory.sent.note(stored.tx_hash, answer, &text);
+        self.lane.sent.note(stored.tx_hash, answer, &text);
         if answer != Answer::Taken {
             self.ctx.metrics.failed("send");
         }
@@ -273,7 +273,7 @@ impl PayoutDriver {
         }
         let newest = payout.variants.last();
         let answer = newest
-            .map(|variant| self.memory.sent.answer(variant.tx_hash))
+            .map(|variant| self.lane.sent.answer(variant.tx_hash))
             .unwrap_or_default();
         let detail = format!(
             "payout {}: all {} variants were rejected, the latest with: {answer}",
@@ -285,7 +285,7 @@ impl PayoutDriver {
     }
 
     fn note_conflict(&self, payout: &Payout, answer: &str) {
-        if self.memory.sent.conflicts() < self.ctx.config.refusals_max {
+        if self.lane.sent.conflicts() < self.ctx.config.refusals_max {
             return self.alarms.clear(AlarmKind::NonceContested);
         }
         let detail = format!(

@@ -1,11 +1,11 @@
 //! What the ledger says that matters for the next move of a payout, read at one moment.
 
+use raftpool_ledger::StateError;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
-use raftpool_ledger::{StateError, view};
 
-use crate::xelis::slots::ExplainedNonces;
+use crate::chain::slots::ExplainedNonces;
 
 /// Payouts read at a time while looking for the newest confirmed one, which nearly always is the
 /// newest or the one before it; a payout with its variants may be a few hundred kilobytes.
@@ -16,7 +16,13 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) settings: Option<Settings>,
     pub(crate) paused: Option<String>,
     pub(crate) accounts: Accounts,
-    pub(crate) open: Option<Payout>,
+    /// Oldest first.
+    pub(crate) open: Vec<Payout>,
+    pub(crate) open_max: usize,
+    /// Abandoned payouts whose anchor may be unspent.
+    pub(crate) executable_abandoned: Vec<Payout>,
+    /// The newest payout left payees out for lack of room: its interval does not count.
+    pub(crate) is_round_unfinished: bool,
     pub(crate) next_payout_id: u64,
     pub(crate) last_payout_ms: u64,
     /// The newest payout was undone before anything was signed: its interval does not count.
@@ -59,7 +65,12 @@ impl LedgerSnapshot {
             settings: view.settings()?,
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
-            open: view.open_payout()?,
+            open: view.open_payouts()?,
+            open_max: view
+                .coin_params()?
+                .map_or(1, |it| it.open_payouts_max as usize),
+            executable_abandoned: view.executable_abandoned_payouts()?,
+            is_round_unfinished: view.is_payout_round_unfinished()?,
             next_payout_id: view.next_payout_id()?,
             last_payout_ms: view.last_payout_ms()?,
             newest_was_released,
@@ -79,7 +90,8 @@ impl LedgerSnapshot {
     /// Time until the interval since the newest payout is over. It does not count for one that was
     /// undone, nor while payees are searched through (`is_searching`).
     pub(crate) fn due_in_ms(&self, settings: &Settings, is_searching: bool, now_ms: u64) -> u64 {
-        if self.newest_was_released || is_searching || self.last_payout_ms == 0 {
+        let continues = self.newest_was_released || self.is_round_unfinished;
+        if continues || is_searching || self.last_payout_ms == 0 {
             return 0;
         }
         let interval_ms = settings.payout_interval_ms;
@@ -88,18 +100,20 @@ impl LedgerSnapshot {
             .saturating_sub(now_ms)
     }
 
-    /// Name of the open payout's state for the metrics.
-    pub(crate) fn state(&self) -> &'static str {
-        match self.open.as_ref().map(|payout| &payout.status) {
-            None => "none",
-            Some(view::PayoutStatus::Signed) => "signed",
-            Some(_) if self.awaits_approval() => "awaiting_approval",
-            Some(_) => "reserved",
-        }
+    /// Whether no further payout may be opened. One that is bound to a nonce is always the only one.
+    pub(crate) fn is_full(&self) -> bool {
+        self.open.len() >= self.open_max || self.open.iter().any(|it| it.inputs.is_empty())
     }
 
-    fn awaits_approval(&self) -> bool {
-        self.open.as_ref().is_some_and(Payout::awaits_approval)
+    /// Whether an open payout is in a state, by its name in the metrics.
+    pub(crate) fn has_state(&self, state: &str) -> bool {
+        let name = |payout: &Payout| match payout.status {
+            PayoutStatus::Signed => "signed",
+            _ if payout.awaits_approval() => "awaiting_approval",
+            _ => "reserved",
+        };
+        self.open.iter().any(|payout| name(payout) == state)
+            || (self.open.is_empty() && state == "none")
     }
 
     /// All that the pool owes its miners.

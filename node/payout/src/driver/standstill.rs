@@ -89,8 +89,8 @@ impl PayoutDriver {
             // What has failed was noted when it did.
             return;
         }
-        let standstill = &mut self.memory.standstill;
-        let lasts = standstill.note(outcome, self.memory.open_id);
+        let standstill = &mut self.lane.standstill;
+        let lasts = standstill.note(outcome, self.lane.open_id);
         if lasts.is_none_or(|lasts| lasts < self.ctx.config.standstill_max) {
             standstill.told = None;
             return self.alarms.clear(AlarmKind::Standstill);

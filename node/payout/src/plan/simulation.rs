@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_coin::payout::PayoutChain;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::view::{LedgerView, Miner};
@@ -11,6 +12,7 @@ use crate::context::Context;
 use crate::driver::insight::Insight;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
+use crate::plan::claims::Claims;
 use crate::plan::suspicion::Suspicion;
 use crate::plan::{Planned, Planner, Rules};
 
@@ -98,12 +100,13 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
     let Insight {
         is_leading,
         mut suspicion,
+        defunct,
         ..
     } = insight;
     let now_ms = ctx.now_ms();
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
     let settings = snapshot.settings.clone().ok_or(Obstacle::NoSettings)?;
-    let rules = Rules::of(&settings, &snapshot);
+    let rules = Rules::of(&settings, &snapshot, ctx.chain.coin.params());
     let mut obstacles = waits(&snapshot, &settings, &suspicion, now_ms);
     let mut planner = Planner {
         ctx,
@@ -111,16 +114,17 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
     };
     let candidates = planner.candidates(&rules).unwrap_or_default();
     let planned = match ctx.chain.ready_wallet(None).await {
-        Ok(wallet) => planner.plan(&rules, &wallet).await,
+        Ok(wallet) => {
+            planner
+                .plan(&rules, &wallet, &Claims::attempts(&snapshot, &defunct))
+                .await
+        }
         Err(obstacle) => Err(obstacle),
     };
     let fee_decides = matches!(planned, Ok(_) | Err(Obstacle::FeesTooHigh { .. }));
     let planned = planned.unwrap_or_else(|obstacle| {
         obstacles.push(obstacle.to_string());
-        Planned {
-            payees: Vec::new(),
-            pool_fee_budget_atomic: 0,
-        }
+        Planned::default()
     });
     let reasons = Reasons::new(ctx, &rules, &candidates, &planned, &suspicion, fee_decides);
     let (left_out, left_out_counts, is_complete) = ctx.read(|view| reasons.of_all(view))?;
@@ -153,7 +157,7 @@ fn waits(
     if let Some(reason) = &snapshot.paused {
         waits.push(Obstacle::Paused(reason.clone()).to_string());
     }
-    if let Some(open) = &snapshot.open {
+    if let Some(open) = snapshot.open.first().filter(|_| snapshot.is_full()) {
         waits.push(format!("payout {} is not final yet", open.id));
     }
     let is_searching = !suspicion.suspects().is_empty();
@@ -166,7 +170,7 @@ fn waits(
 
 /// Finds out why a miner is not among the payees.
 struct Reasons<'a> {
-    pool: &'a str,
+    coin: &'a dyn PayoutChain,
     rules: &'a Rules,
     candidates: BTreeSet<&'a str>,
     payees: BTreeSet<&'a str>,
@@ -193,7 +197,7 @@ impl<'a> Reasons<'a> {
             u128::from(left).saturating_sub(taken) < u128::from(rules.threshold_atomic)
         });
         Self {
-            pool: ctx.chain.pool(),
+            coin: &*ctx.chain.coin,
             rules,
             candidates: candidates.iter().map(|(each, _)| each.as_str()).collect(),
             payees: planned.payees.iter().map(|p| p.address.as_str()).collect(),
@@ -240,7 +244,7 @@ impl<'a> Reasons<'a> {
         if miner.balance_atomic == 0 || self.payees.contains(address) {
             return Ok(None);
         }
-        if address == self.pool {
+        if address == self.coin.pool_address() {
             return Ok(Some(LeftOutReason::PoolItself));
         }
         let terms = view.terms(address)?;
@@ -250,6 +254,10 @@ impl<'a> Reasons<'a> {
         let threshold_atomic = terms.threshold_atomic.max(self.rules.threshold_atomic);
         if miner.balance_atomic < threshold_atomic {
             return Ok(Some(LeftOutReason::BelowThreshold { threshold_atomic }));
+        }
+        // Only now, because recognizing the other forms is too slow for every miner.
+        if self.coin.is_pool(address) {
+            return Ok(Some(LeftOutReason::PoolItself));
         }
         if let Some(reason) = self.suspicion.why_left_out(address) {
             return Ok(Some(LeftOutReason::Quarantined(reason.to_owned())));

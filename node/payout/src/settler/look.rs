@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::text::xel;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::Block;
 
 use crate::alarm::{AlarmKind, Alarms};
+use crate::chain::blocks::BlockFate;
 use crate::obstacle::Obstacle;
-use crate::xelis::blocks::BlockFate;
 
 /// Alarms that the fate of a block can be the reason for.
 const KINDS: [AlarmKind; 5] = [
@@ -28,8 +28,8 @@ pub(super) struct Look {
 
 impl Look {
     /// Notes a fate that leaves the block as it is.
-    pub(super) fn note(&mut self, block: &Block, fate: &BlockFate) {
-        self.alarms.extend(alarm_of(block, fate));
+    pub(super) fn note(&mut self, block: &Block, fate: &BlockFate, currency: Currency) {
+        self.alarms.extend(alarm_of(block, fate, currency));
     }
 
     pub(super) fn fail(&mut self, obstacle: Obstacle) {
@@ -49,7 +49,11 @@ impl Look {
 }
 
 /// What an operator must know of a fate that leaves a block as it is.
-pub(super) fn alarm_of(block: &Block, fate: &BlockFate) -> Option<(AlarmKind, String)> {
+pub(super) fn alarm_of(
+    block: &Block,
+    fate: &BlockFate,
+    currency: Currency,
+) -> Option<(AlarmKind, String)> {
     let block = hex::encode(block.hash);
     Some(match fate {
         BlockFate::Wait | BlockFate::Settle { .. } | BlockFate::Orphan { .. } => return None,
@@ -75,8 +79,8 @@ pub(super) fn alarm_of(block: &Block, fate: &BlockFate) -> Option<(AlarmKind, St
             format!(
                 "block {block} cannot be settled yet: the daemon reports a reward of {}, but the \
                  maximum block reward is {}",
-                xel(*reward_atomic),
-                xel(*max_atomic)
+                currency.amount(*reward_atomic),
+                currency.amount(*max_atomic)
             ),
         ),
         BlockFate::ImplausibleFees {
@@ -89,8 +93,8 @@ pub(super) fn alarm_of(block: &Block, fate: &BlockFate) -> Option<(AlarmKind, St
                 "block {block} cannot be settled yet: a single daemon reports a reward of {}, \
                  including {} in fees; configure a second daemon, or verify the block in an \
                  explorer and confirm it with `raftpool block confirm`",
-                xel(*amount_atomic),
-                xel(*fees_atomic)
+                currency.amount(*amount_atomic),
+                currency.amount(*fees_atomic)
             ),
         ),
         BlockFate::Unasked { daemon, problem } => (

@@ -6,9 +6,9 @@
 use raftpool_ledger::view::BlockStatus;
 
 use super::look::alarm_of;
+use crate::chain::blocks::{BlockFate, Rules};
 use crate::context::Context;
 use crate::obstacle::Obstacle;
-use crate::xelis::blocks::{BlockFate, Rules};
 
 /// What the chain pays for a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, Ob
         BlockFate::Wait => Err(unknown("the block is not final on the chain yet")),
         BlockFate::Orphan { reason } => Err(unknown(&format!("the block is {reason}"))),
         fate => {
-            let told = alarm_of(&block, &fate).map(|(_, detail)| detail);
+            let told = alarm_of(&block, &fate, ctx.chain.currency).map(|(_, detail)| detail);
             Err(unknown(&told.unwrap_or_default()))
         }
     }

@@ -1,312 +1,353 @@
-//! A chain that fits into a test: one ordered line of blocks, one paying account, its nonces, a
-//! mempool, executed transactions, and reorders above the stable height.
+//! A small chain of outputs with its daemon and wallet. An unbound wallet picks other inputs every time.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use raftpool_chain::{Hash, SubmitTransactionAnswer};
+use parking_lot::Mutex;
+use raftpool_coin::payout::*;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
+use raftpool_ledger::view::Payout;
 
-use super::fixtures::pool;
+pub(super) const STABILITY: u64 = 20;
+pub(super) const PARAMS: CoinParams = CoinParams {
+    id: CoinId::new(2),
+    currency: Currency::new("OUT", 12).unwrap(),
+    payees_max: 3,
+    open_payouts_max: 4,
+    ..CoinParams::DEFAULT
+};
 
-/// Heights from the top that may still change.
-pub(crate) const STABILITY: u64 = 24;
-
-/// From here on the salts of transactions that the pool's wallet did not build.
-pub(crate) const FOREIGN_SALT: u64 = 1_000_000_000;
-
-/// A transaction of the pool's account, or of somebody else who holds its key.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Tx {
-    pub(crate) nonce: u64,
-    pub(crate) fee: u64,
-    pub(crate) salt: u64,
-    pub(crate) reference: u64,
-    pub(crate) transfers: Vec<(String, u64)>,
+pub(super) fn id(number: u64) -> [u8; 32] {
+    let mut id = [0; 32];
+    id[..8].copy_from_slice(&number.to_be_bytes());
+    id
 }
 
-impl Tx {
-    pub(crate) fn encode(&self) -> Vec<u8> {
-        let transfers: Vec<String> = self
-            .transfers
-            .iter()
-            .map(|(address, amount)| format!("{address}={amount}"))
-            .collect();
-        let Self {
-            nonce,
-            fee,
-            salt,
-            reference,
-            ..
-        } = self;
-        format!("{nonce}|{fee}|{salt}|{reference}|{}", transfers.join(",")).into_bytes()
+#[derive(Clone)]
+pub(super) struct Tx {
+    pub(super) hash: [u8; 32],
+    pub(super) inputs: Vec<Input>,
+    pub(super) transfers: Vec<(String, u64)>,
+    fee: u64,
+    change: u64,
+}
+
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) height: u64,
+    serial: u64,
+    /// Outputs from blocks, which are unlocked.
+    received: Vec<(Input, u64)>,
+    built: Vec<Tx>,
+    pub(super) mempool: Vec<Tx>,
+    pub(super) executed: Vec<(Tx, u64)>,
+    /// Daemons reject these transactions.
+    pub(super) rejected: BTreeSet<[u8; 32]>,
+    /// Blocks leave out the transactions that pay this address.
+    pub(super) censored: Option<String>,
+    pub(super) ignores_binding: bool,
+}
+
+impl State {
+    pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
+        self.serial += 1;
+        self.received.push((id(self.serial), amount));
+        id(self.serial)
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
-        let text = std::str::from_utf8(bytes).ok()?;
-        let parts: Vec<&str> = text.split('|').collect();
-        let [nonce, fee, salt, reference, transfers] = parts[..] else {
-            return None;
+    fn is_spent(&self, input: &Input) -> bool {
+        self.executed
+            .iter()
+            .any(|(tx, _)| tx.inputs.contains(input))
+    }
+
+    /// The unspent outputs that are at least so many blocks old. Change is named by its transaction.
+    fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
+        let old = self
+            .executed
+            .iter()
+            .filter(|(_, at)| at + age <= self.height);
+        let all = self
+            .received
+            .iter()
+            .copied()
+            .chain(old.map(|(tx, _)| (tx.hash, tx.change)));
+        all.filter(|(input, _)| !self.is_spent(input)).collect()
+    }
+
+    pub(super) fn build(
+        &mut self,
+        inputs: Vec<Input>,
+        transfers: Vec<(String, u64)>,
+    ) -> Option<Tx> {
+        let outputs = self
+            .outputs(0)
+            .into_iter()
+            .filter(|(it, _)| inputs.contains(it));
+        let funds: u64 = outputs.map(|(_, amount)| amount).sum();
+        let fee = fee_of(&inputs);
+        let change = funds.checked_sub(fee + transfers.iter().map(|it| it.1).sum::<u64>())?;
+        self.serial += 1;
+        self.built.push(Tx {
+            hash: id(self.serial),
+            inputs,
+            transfers,
+            fee,
+            change,
+        });
+        self.built.last().cloned()
+    }
+
+    pub(super) fn submit(&mut self, hash: [u8; 32]) -> Answer {
+        let tx = self
+            .built
+            .iter()
+            .find(|tx| tx.hash == hash)
+            .unwrap()
+            .clone();
+        let known = self
+            .mempool
+            .iter()
+            .chain(self.executed.iter().map(|(tx, _)| tx));
+        let mut rivals = known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
+        match rivals.next().map(|rival| rival.hash) {
+            Some(rival) if rival == hash => Answer::Taken,
+            Some(_) => Answer::SlotContested,
+            None if self.rejected.contains(&hash) => Answer::Refused,
+            None => {
+                self.mempool.push(tx);
+                Answer::Taken
+            }
+        }
+    }
+
+    pub(super) fn mine(&mut self, blocks: u64) {
+        let is_left_out = |tx: &Tx| {
+            tx.transfers
+                .iter()
+                .any(|it| Some(&it.0) == self.censored.as_ref())
         };
-        let transfer = |part: &str| {
-            let (address, amount) = part.split_once('=')?;
-            Some((address.to_owned(), amount.parse().ok()?))
-        };
-        Some(Self {
-            nonce: nonce.parse().ok()?,
-            fee: fee.parse().ok()?,
-            salt: salt.parse().ok()?,
-            reference: reference.parse().ok()?,
-            transfers: transfers.split(',').map(transfer).collect::<Option<_>>()?,
+        let (left, mined): (Vec<_>, Vec<_>) = self.mempool.drain(..).partition(is_left_out);
+        self.mempool = left;
+        self.executed
+            .extend(mined.into_iter().map(|tx| (tx, self.height + 1)));
+        self.height += blocks;
+    }
+}
+
+fn fee_of(inputs: &[Input]) -> u64 {
+    100 + 50 * inputs.len().max(1) as u64
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Fake(pub(super) Arc<Mutex<State>>);
+
+impl Fake {
+    fn with<'a, T: Send + 'a, E: Send + 'a>(
+        &self,
+        call: impl FnOnce(&mut State) -> T,
+    ) -> BoxFuture<'a, Result<T, E>> {
+        Box::pin(std::future::ready(Ok(call(&mut self.0.lock()))))
+    }
+}
+
+impl Daemon for Fake {
+    fn name(&self) -> String {
+        "daemon".into()
+    }
+
+    fn info(&self) -> BoxFuture<'_, Result<ChainInfo, DaemonError>> {
+        self.with(|state| ChainInfo {
+            network: self.network(),
+            tip: Tip {
+                topoheight: state.height,
+                stable_height: state.height.saturating_sub(STABILITY),
+                stable_topoheight: state.height.saturating_sub(STABILITY),
+                pruned_topoheight: None,
+                reward_max_atomic: u64::MAX,
+            },
         })
     }
 
-    pub(crate) fn hash(&self) -> Hash {
-        Hash(*blake3::hash(&self.encode()).as_bytes())
+    fn block(&self, _: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
+        self.with(|_| None)
     }
 
-    fn outgoing(&self) -> u64 {
-        self.fee + self.transfers.iter().map(|(_, amount)| amount).sum::<u64>()
+    fn ordered_blocks(
+        &self,
+        _: u64,
+        _: u64,
+    ) -> BoxFuture<'_, Result<Vec<ChainBlock>, DaemonError>> {
+        unreachable!("these tests run no scanner")
+    }
+
+    fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
+        self.with(|state| {
+            let (_, at) = state.executed.iter().find(|(tx, _)| tx.hash == hash)?;
+            Some(Execution {
+                block_hash: id(*at),
+                topoheight: *at,
+            })
+        })
+    }
+
+    fn is_pending(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<bool, DaemonError>> {
+        self.with(|state| state.mempool.iter().any(|tx| tx.hash == hash))
     }
 }
 
-#[derive(Debug, Clone)]
-pub(crate) struct FakeBlock {
-    pub(crate) hash: Hash,
-    pub(crate) miner: String,
-    pub(crate) reward: u64,
-    pub(crate) fees: u64,
-    pub(crate) executed: Vec<Tx>,
-    /// Its height, where that is not its position: beside another block.
-    pub(crate) height: Option<u64>,
-    /// Whether it was mined before the pool was created.
-    pub(crate) is_old: bool,
+impl OutputSource for Fake {
+    fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
+        self.with(|state| state.is_spent(&input))
+    }
 }
 
-/// Position in `blocks` is topoheight, and height as well unless the block says otherwise.
-#[derive(Default, Clone)]
-pub(crate) struct FakeChain {
-    pub(crate) blocks: Vec<FakeBlock>,
-    pub(crate) mempool: BTreeMap<Hash, Tx>,
-    /// Blocks the daemon stores without ordering them, by hash, with their height.
-    pub(crate) unordered: HashMap<Hash, (u64, String)>,
-    /// Salts of transactions that the daemon refuses for good.
-    pub(crate) refused_salts: BTreeSet<u64>,
-    /// Blocks leave out transactions that pay less; the mempool keeps them.
-    pub(crate) fee_min: u64,
-    /// How many sendings are still answered with "try later".
-    pub(crate) try_later: u32,
-    /// The daemon shows the chain only up to here.
-    pub(crate) view_limit: Option<u64>,
-    /// What the daemon's peers have, while P2P is on.
-    pub(crate) peers_top: Option<u64>,
-    /// The daemon serves mainnet instead of the pool's network.
-    pub(crate) is_mainnet: bool,
-    /// The daemon has no peers.
-    pub(crate) is_alone: bool,
-    /// The daemon has no blocks below this position.
-    pub(crate) pruned: Option<u64>,
-    /// Another daemon of the configuration that cannot be asked now.
-    pub(crate) missing: Option<&'static str>,
-    /// Whether the daemon has lost its index of executed transactions.
-    pub(crate) has_no_index: bool,
-    /// Answers the next sending in place of the checks.
-    pub(crate) forced_answer: Option<SubmitTransactionAnswer>,
-    /// Everything that was ever handed in.
-    pub(crate) submitted: Vec<Tx>,
-    made: u64,
-}
-
-impl FakeChain {
-    pub(crate) fn new() -> Self {
-        let mut chain = Self::default();
-        chain.mine(STABILITY + 1);
-        chain
+impl PayoutChain for Fake {
+    fn params(&self) -> CoinParams {
+        PARAMS
     }
 
-    /// Another branch: none of its blocks are those of [`FakeChain::new`].
-    pub(crate) fn with_other_hashes() -> Self {
-        let mut chain = Self {
-            made: 1 << 32,
-            ..Self::default()
+    fn network(&self) -> String {
+        "devnet".into()
+    }
+
+    fn pool_address(&self) -> &str {
+        "pool"
+    }
+
+    fn unverified_fees_max_atomic(&self) -> u64 {
+        0
+    }
+
+    fn slots(&self) -> Slots<'_> {
+        Slots::Outputs(self)
+    }
+
+    fn daemons(&self) -> Arc<dyn Daemon> {
+        Arc::new(self.clone())
+    }
+
+    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
+        vec![self.daemons()]
+    }
+
+    fn missing_opinions(&self) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
+    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
+        self.with(|state| SyncStatus {
+            our_topoheight: state.height,
+            best_topoheight: None,
+            lacks_peers: false,
+        })
+    }
+
+    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+        self.with(|state| (state.submit(tx.try_into().unwrap()), "response".into()))
+    }
+
+    fn check_payee(&self, _: &str) -> Result<(), String> {
+        Ok(())
+    }
+
+    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+        let shared = payees.iter().take_while(|it| !it.0.starts_with("alone"));
+        shared.count().max(1)
+    }
+}
+
+impl Wallet for Fake {
+    fn name(&self) -> String {
+        "wallet".into()
+    }
+
+    fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
+        self.with(|_| "pool".into())
+    }
+
+    fn is_online(&self) -> BoxFuture<'_, Result<bool, WalletError>> {
+        self.with(|_| true)
+    }
+
+    fn reconnect(&self) -> BoxFuture<'_, Result<(), WalletError>> {
+        self.with(|_| ())
+    }
+
+    fn topoheight(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
+        self.with(|state| state.height)
+    }
+
+    fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
+        self.with(|state| state.outputs(0).iter().map(|it| it.1).sum::<u64>())
+    }
+
+    fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
+        self.with(|_| ())
+    }
+
+    fn spends(&self, _: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {
+        let spend = |(tx, at): &(Tx, u64)| WalletSpend {
+            hash: tx.hash,
+            inputs: tx.inputs.clone(),
+            topoheight: *at,
+            amount_atomic: tx.transfers.iter().map(|it| it.1).sum(),
+            fee_atomic: tx.fee,
+            ..WalletSpend::default()
         };
-        chain.mine(STABILITY + 1);
-        chain
+        self.with(|state| Vec::from_iter(state.executed.iter().map(spend)))
     }
 
-    /// Top as the daemon shows it.
-    pub(crate) fn top(&self) -> u64 {
-        let top = self.blocks.len() as u64 - 1;
-        self.view_limit.map_or(top, |limit| limit.min(top))
+    fn estimate_fee_atomic<'a>(
+        &'a self,
+        _: &'a [(String, u64)],
+        inputs: &'a [Input],
+    ) -> BoxFuture<'a, Result<u64, WalletError>> {
+        self.with(|_| fee_of(inputs))
     }
 
-    pub(crate) fn stable(&self) -> u64 {
-        self.top().saturating_sub(STABILITY)
-    }
-
-    pub(crate) fn mine(&mut self, blocks: u64) {
-        for _ in 0..blocks {
-            self.push("somebody".into(), 1000);
+    fn build<'a>(
+        &'a self,
+        payout: &'a Payout,
+        _: u64,
+    ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
+        let mut state = self.0.lock();
+        let mut inputs = payout.inputs.clone();
+        if state.ignores_binding {
+            let mut others = Vec::from_iter(state.outputs(0).iter().map(|it| it.0));
+            others.retain(|input| !inputs.contains(input));
+            let turn = state.serial as usize % others.len();
+            others.rotate_left(turn);
+            inputs = others[..inputs.len()].to_vec();
         }
-    }
-
-    /// A block of the pool; returns its hash and height.
-    pub(crate) fn mine_for_pool(&mut self, reward: u64) -> (Hash, u64) {
-        let hash = self.push(pool().as_str().into(), reward);
-        (hash, self.blocks.len() as u64 - 1)
-    }
-
-    /// Adds a block that executes what the mempool has ready.
-    fn push(&mut self, miner: String, reward: u64) -> Hash {
-        let mut executed: Vec<Tx> = Vec::new();
-        let all = self.blocks.len() as u64;
-        loop {
-            let nonce = self.nonce_at(all) + executed.len() as u64;
-            let is_ready = |tx: &Tx| tx.nonce == nonce && tx.fee >= self.fee_min;
-            let ready = self.mempool.iter().find(|(_, tx)| is_ready(tx));
-            let Some((hash, tx)) = ready.map(|(hash, tx)| (*hash, tx.clone())) else {
-                break;
-            };
-            self.mempool.remove(&hash);
-            executed.push(tx);
-        }
-        let used = self.nonce_at(all) + executed.len() as u64;
-        self.mempool.retain(|_, tx| tx.nonce >= used);
-        self.made += 1;
-        let hash = Hash(*blake3::hash(&self.made.to_be_bytes()).as_bytes());
-        let fees = 7 * executed.len() as u64;
-        self.blocks.push(FakeBlock {
-            is_old: false,
-            hash,
-            miner,
-            reward,
-            fees,
-            executed,
-            height: None,
-        });
-        hash
-    }
-
-    /// What the daemon has of a position.
-    pub(crate) fn shown(&self, position: u64) -> Option<&FakeBlock> {
-        let is_shown = position <= self.top() && self.pruned.is_none_or(|from| position >= from);
-        let block = self.blocks.get(usize::try_from(position).ok()?);
-        block.filter(|_| is_shown)
-    }
-
-    /// Somebody else spends with the pool's key.
-    pub(crate) fn foreign_spend(&mut self) {
-        let nonce = self.nonce_at(self.blocks.len() as u64);
-        self.made += 1;
-        let salt = FOREIGN_SALT + self.made;
-        let tx = Tx {
-            nonce,
-            fee: 1,
-            salt,
-            reference: 0,
-            transfers: vec![("thief".into(), 1)],
-        };
-        self.mempool.clear();
-        self.mempool.insert(tx.hash(), tx);
-        self.mine(1);
-    }
-
-    /// Replaces the newest blocks; what they executed waits again, or is forgotten.
-    pub(crate) fn reorder(&mut self, depth: u64, keeps_transactions: bool) {
-        let depth = depth.min(STABILITY - 1);
-        for _ in 0..depth {
-            let Some(block) = self.blocks.pop() else {
-                break;
-            };
-            for tx in block.executed.into_iter().filter(|_| keeps_transactions) {
-                self.mempool.insert(tx.hash(), tx);
-            }
-        }
-        let kept = std::mem::take(&mut self.mempool);
-        self.mine(depth);
-        self.mempool = kept;
-    }
-
-    /// The next nonce after the blocks below position `end`.
-    fn nonce_at(&self, end: u64) -> u64 {
-        self.blocks
+        let transfers = payout
+            .payees
             .iter()
-            .take(end as usize)
-            .map(|block| block.executed.len() as u64)
-            .sum()
+            .map(|it| (it.address.clone(), it.transfer_atomic));
+        let signed = state
+            .build(inputs, transfers.collect())
+            .map(|tx| SignedTransaction {
+                tx_hash: tx.hash,
+                bytes: tx.hash.to_vec(),
+                fee_atomic: tx.fee,
+                reference_topoheight: 0,
+                inputs: tx.inputs,
+                coin_data: b"key".to_vec(),
+            });
+        Box::pin(std::future::ready(
+            signed.ok_or_else(|| WalletError::other("not enough money")),
+        ))
     }
 
-    pub(crate) fn nonce(&self) -> u64 {
-        self.nonce_at(self.top() + 1)
+    fn select_inputs<'a>(
+        &'a self,
+        request: InputRequest<'a>,
+    ) -> BoxFuture<'a, Result<Selection, WalletError>> {
+        self.with(|state| request.largest_first(state.outputs(STABILITY), 8))
     }
 
-    pub(crate) fn stable_nonce(&self) -> u64 {
-        self.nonce_at(self.stable() + 1)
-    }
-
-    /// Block hash and topoheight of an execution, as far as the daemon shows.
-    pub(crate) fn execution(&self, tx: Hash) -> Option<(Hash, u64)> {
-        let mut shown = self.blocks.iter().zip(0..=self.top());
-        shown
-            .find(|(block, _)| block.executed.iter().any(|executed| executed.hash() == tx))
-            .map(|(block, topoheight)| (block.hash, topoheight))
-            .filter(|_| !self.has_no_index)
-    }
-
-    pub(crate) fn executed(&self) -> impl Iterator<Item = &Tx> {
-        self.blocks.iter().flat_map(|block| &block.executed)
-    }
-
-    /// What the account has received and not spent.
-    pub(crate) fn balance(&self) -> u64 {
-        let pool = pool();
-        let mine = self
-            .blocks
-            .iter()
-            .filter(|block| block.miner == pool.as_str());
-        let income: u64 = mine.map(|block| block.reward + block.fees).sum();
-        income.saturating_sub(self.executed().map(Tx::outgoing).sum())
-    }
-
-    /// The daemon's checks in their order (protocol facts, section 6.3).
-    pub(crate) fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionAnswer {
-        use SubmitTransactionAnswer as A;
-        let refusal = |kind: &str| (kind.to_owned(), "says the fake daemon".to_owned());
-        let Some(tx) = Tx::decode(bytes) else {
-            let (kind, message) = refusal("INVALID_TRANSACTION");
-            return A::Refused { kind, message };
-        };
-        self.submitted.push(tx.clone());
-        if let Some(answer) = self.forced_answer.take() {
-            return answer;
-        }
-        let hash = tx.hash();
-        if self.executed().any(|executed| *executed == tx) {
-            return A::AlreadyExecuted;
-        }
-        if self.mempool.contains_key(&hash) {
-            return A::AlreadyPending;
-        }
-        if self
-            .mempool
-            .values()
-            .any(|pending| pending.nonce == tx.nonce)
-        {
-            let (kind, message) = refusal("TX_NONCE_ALREADY_USED");
-            return A::NonceConflict { kind, message };
-        }
-        if tx.nonce != self.nonce_at(self.blocks.len() as u64) {
-            let (kind, message) = refusal("INVALID_NONCE");
-            return A::NonceConflict { kind, message };
-        }
-        if self.try_later > 0 {
-            self.try_later -= 1;
-            let (kind, message) = refusal("INVALID_REFERENCE_BLOCK_HEIGHT");
-            return A::TryLater { kind, message };
-        }
-        if self.refused_salts.contains(&tx.salt) {
-            let (kind, message) = refusal("INVALID_TX_FEE");
-            return A::Refused { kind, message };
-        }
-        self.mempool.insert(hash, tx);
-        A::Accepted
+    fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
+        self.with(|state| Vec::from_iter(state.mempool.iter().flat_map(|tx| tx.inputs.clone())))
     }
 }

@@ -1,24 +1,7 @@
-//! The control loops against a real ledger in memory and a chain that fits into a test.
+//! The payout driver on a chain of outputs, against a real ledger in memory. The tests on a chain with
+//! nonces are those of the XELIS crate.
 
 mod chain;
-mod endpoints;
-pub(crate) mod fixtures;
-mod node_cluster;
-pub(crate) mod world;
-
-mod coin;
-mod conditions;
-mod kills;
-mod matrix;
+mod concurrent;
 mod recovery;
-mod rows;
-mod rules;
-mod scanner;
-mod schedule;
-mod service;
-mod settler;
-mod simulation;
-mod standstill;
-mod states;
-mod strays;
-mod untrusted;
+mod world;

@@ -1,442 +1,203 @@
-//! One pool in one test: ledger, chain, wallet, clock, and the control loops on top.
+//! A pool with a second coin on the chain of outputs.
 
-use std::any::Any;
-use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures_util::FutureExt;
-use parking_lot::Mutex;
+use parking_lot::MutexGuard;
 use prometheus::Registry;
-use raftpool_chain::{Hash, Network, Wallet};
-use raftpool_ledger::cluster::{Leadership, read};
+use raftpool_coin::payout::PayoutCoin;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    ChangeSettings, PausePayouts, RecordBlock, Scheme, Settings, SettleBlock, Share,
+use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Scheme, Settings, Share};
+use raftpool_ledger::testing::{
+    MemoryCluster, change_settings, finalize_version, record_block, sample_settings, sample_share,
+    settle_block,
 };
-use raftpool_ledger::testing::{MemoryCluster, finalize_version};
-use raftpool_ledger::view::{Block, LedgerView, Miner, Payout, PayoutStatus};
-use raftpool_ledger::{Cluster, Outcome, StateError, compose};
+use raftpool_ledger::view::{LedgerView, Payout};
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 
-use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
-use super::endpoints::{FakeDaemon, FakeWallet, Fate, Fates, Inspector, WalletState};
-use super::fixtures::{THRESHOLD, TestClock, hasty, pool, settings};
-use crate::alarm::{AlarmKind, Alarms};
-use crate::context::Context;
-use crate::control_loop::ControlLoop;
-use crate::driver::PayoutDriver;
-use crate::settler::BlockSettler;
-use crate::xelis::scanner::Scanner;
-use crate::{PayoutConfig, PayoutParts, PayoutPoint, StepHook};
+use super::chain::{Fake, PARAMS, State};
+use crate::testing::{Alarms, Context, ControlLoop, PayoutDriver, alarms_of};
+use crate::{AlarmKind, PayoutConfig, PayoutParts, StepHook};
 
-pub(crate) struct World {
-    pub(crate) ledger: Arc<MemoryCluster>,
-    pub(crate) clock: Arc<TestClock>,
-    pub(crate) chain: Arc<Mutex<FakeChain>>,
-    /// What a second daemon sees, if there is one.
-    pub(crate) second: Option<Arc<Mutex<FakeChain>>>,
-    pub(crate) wallet: Arc<Mutex<WalletState>>,
-    /// The wallets of other nodes.
-    pub(crate) peer_wallets: Vec<Arc<Mutex<WalletState>>>,
-    /// Whether the node has a wallet at all.
-    pub(crate) has_wallet: bool,
-    pub(crate) config: PayoutConfig,
-    fates: Arc<Mutex<Fates>>,
-    /// Bytes that reached a daemon without being committed: must stay empty.
-    pub(crate) uncommitted: Arc<Mutex<Vec<Tx>>>,
+pub(super) const REWARD: u64 = 1_000_000;
+
+/// Time stands still, so only the first round of payouts is ever due.
+struct Stopped;
+
+impl Clock for Stopped {
+    fn now_ms(&self) -> u64 {
+        1_700_000_000_000
+    }
 }
 
-/// A driver with its alarms in sight.
-pub(crate) struct Node<T> {
-    pub(crate) control_loop: T,
-    pub(crate) alarms: Arc<Alarms>,
+pub(super) struct World {
+    pub(super) ledger: Arc<MemoryCluster>,
+    fake: Fake,
 }
 
-impl<T> Node<T> {
-    pub(crate) fn alarms(&self) -> Vec<AlarmKind> {
+pub(super) struct Leader {
+    pub(super) driver: PayoutDriver,
+    alarms: Arc<Alarms>,
+}
+
+impl Leader {
+    pub(super) fn alarms(&self) -> Vec<AlarmKind> {
         self.alarms.list().iter().map(|alarm| alarm.kind).collect()
     }
-}
 
-impl<T: ControlLoop> Node<T> {
-    pub(crate) async fn step(&mut self) -> T::Step {
-        self.control_loop.step().await
-    }
-}
-
-/// What a killed process leaves in place of a panic message.
-struct Killed;
-
-/// Ends the process, as far as a test is concerned.
-pub(crate) fn kill() -> ! {
-    resume_unwind(Box::new(Killed))
-}
-
-/// Runs a step; `None` when the process was killed in it.
-pub(crate) async fn survive<T>(step: impl Future<Output = T>) -> Option<T> {
-    match AssertUnwindSafe(step).catch_unwind().await {
-        Ok(answer) => Some(answer),
-        Err(panic) => match Box::<dyn Any + Send>::downcast::<Killed>(panic) {
-            Ok(_) => None,
-            Err(panic) => resume_unwind(panic),
-        },
+    /// Does all that can be done without a new block.
+    pub(super) async fn work(&mut self) {
+        for _ in 0..30 {
+            if !self.driver.step().await.acted() {
+                return;
+            }
+        }
     }
 }
 
 impl World {
-    pub(crate) fn new() -> Self {
-        Self::with(settings())
-    }
-
-    pub(crate) fn with(settings: Settings) -> Self {
-        let world = Self::not_finalized(settings);
-        world.finalize();
-        world
-    }
-
-    pub(crate) fn finalize(&self) {
-        let term = self.ledger.leadership().term;
-        assert_eq!(self.propose(finalize_version(term)), Outcome::Done);
-    }
-
-    /// A pool in the middle of an upgrade.
-    pub(crate) fn not_finalized(settings: Settings) -> Self {
+    /// Each of so many miners has found a block.
+    pub(super) fn owing(miners: u64) -> Self {
         let world = Self {
-            ledger: Arc::new(MemoryCluster::new()),
-            clock: Arc::default(),
-            chain: Arc::new(Mutex::new(FakeChain::new())),
-            second: None,
-            wallet: Arc::default(),
-            peer_wallets: Vec::new(),
-            has_wallet: true,
-            config: hasty(),
-            fates: Arc::new(Mutex::new(Arc::new(|_| Fate::Works))),
-            uncommitted: Arc::default(),
+            ledger: Arc::default(),
+            fake: Fake::default(),
         };
-        let reason = "test".to_owned();
-        world.propose(Body::ChangeSettings(ChangeSettings {
-            replaces: None,
-            settings: Some(settings),
-            reason,
-        }));
+        let settings = Settings {
+            network: "devnet".into(),
+            pool_address: "pool".into(),
+            solo_offered: true,
+            solo_fee_bps: 0,
+            payout_threshold_atomic: REWARD / 10,
+            payout_interval_ms: 3_600_000,
+            payout_payees_max: PARAMS.payees_max,
+            ..sample_settings()
+        };
+        let coin = Coin {
+            name: "outputs".into(),
+            display_name: "Outputs".into(),
+            params: PARAMS,
+        };
+        let add = AddCoin {
+            coin: Some(coin.to_definition()),
+            settings: Some(settings.into()),
+            reason: "test".into(),
+        };
+        for body in [
+            finalize_version(1),
+            change_settings(sample_settings()),
+            Body::AddCoin(add),
+        ] {
+            let committed = world
+                .ledger
+                .propose_now(compose("test", Stopped.now_ms(), body));
+            assert_eq!(committed.unwrap().outcome, Outcome::Done);
+        }
+        for miner in 1..=miners {
+            world.credit(&format!("miner{miner}"));
+        }
+        world.chain().mine(100);
         world
     }
 
-    /// Decides from now on what befalls each call.
-    pub(crate) fn set_fates(&self, fates: impl Fn(&'static str) -> Fate + Send + Sync + 'static) {
-        *self.fates.lock() = Arc::new(fates);
-    }
-
-    pub(crate) fn propose(&self, body: Body) -> Outcome {
-        let now_ms = raftpool_ledger::Clock::now_ms(self.clock.as_ref());
-        let committed = self.ledger.propose_now(compose("test", now_ms, body));
-        committed
-            .expect("the ledger takes what a test proposes")
-            .outcome
-    }
-
-    pub(crate) fn daemon(&self) -> FakeDaemon {
-        let fates = self.fates.clone();
-        let (ledger, uncommitted) = (self.ledger.clone(), self.uncommitted.clone());
-        let inspector: Inspector = Arc::new(move |bytes| {
-            let payouts = read(ledger.as_ref(), |state| {
-                LedgerView::new(state).payouts(None, usize::MAX)
-            });
-            let payouts = payouts.expect("the ledger is readable");
-            let mut variants = payouts.iter().flat_map(|payout| &payout.variants);
-            if !variants.any(|variant| variant.tx == bytes) {
-                uncommitted.lock().extend(Tx::decode(bytes));
-            }
-        });
-        let fates: Fates = Arc::new(move |method| {
-            let decide = fates.lock().clone();
-            decide(method)
-        });
-        FakeDaemon {
-            chain: self.chain.clone(),
-            second: self.second.clone(),
-            fates,
-            inspector,
-        }
-    }
-
-    pub(crate) fn parts(
-        &self,
-        cluster: Arc<dyn Cluster>,
-        step_hook: Option<StepHook>,
-    ) -> PayoutParts {
-        let daemon = self.daemon();
-        let wallet = |state: &Arc<Mutex<WalletState>>| -> Arc<dyn Wallet> {
-            Arc::new(FakeWallet {
-                chain: self.chain.clone(),
-                state: state.clone(),
-                fates: daemon.fates.clone(),
-            })
-        };
-        let peer_wallets: Vec<_> = self.peer_wallets.iter().map(wallet).collect();
-        PayoutParts {
-            cluster,
-            clock: self.clock.clone(),
-            wallet: self.has_wallet.then(|| wallet(&self.wallet)),
-            peer_wallets: Arc::new(move || peer_wallets.clone()),
-            daemons: Arc::new(daemon),
-            pool_address: pool(),
-            network: Network::Devnet,
-            registry: Registry::new(),
-            step_hook,
-        }
-    }
-
-    fn context(&self, cluster: Arc<dyn Cluster>, hook: Option<StepHook>) -> Arc<Context> {
-        let context = Context::new(self.config.clone(), self.parts(cluster, hook));
-        Arc::new(context.expect("the configuration is valid"))
-    }
-
-    pub(crate) fn driver(&self) -> Node<PayoutDriver> {
-        self.driver_on(self.ledger.clone(), None)
-    }
-
-    pub(crate) fn driver_on(
-        &self,
-        cluster: Arc<dyn Cluster>,
-        hook: Option<StepHook>,
-    ) -> Node<PayoutDriver> {
-        let ctx = self.context(cluster, hook);
-        let alarms = Arc::new(Alarms::new("payouts", ctx.metrics.alarm.clone()));
-        Node {
-            control_loop: PayoutDriver::new(ctx, alarms.clone()),
-            alarms,
-        }
-    }
-
-    /// A driver whose process ends at the first meeting with a point.
-    pub(crate) fn driver_killed_at(&self, point: PayoutPoint) -> Node<PayoutDriver> {
-        let hook: StepHook = Arc::new(move |met| {
-            if met == point {
-                kill();
-            }
-        });
-        self.driver_on(self.ledger.clone(), Some(hook))
-    }
-
-    pub(crate) fn settler(&self) -> Node<BlockSettler> {
-        self.settler_on(self.ledger.clone(), None)
-    }
-
-    pub(crate) fn settler_on(
-        &self,
-        cluster: Arc<dyn Cluster>,
-        hook: Option<StepHook>,
-    ) -> Node<BlockSettler> {
-        let ctx = self.context(cluster, hook);
-        let alarms = Arc::new(Alarms::new("blocks", ctx.metrics.alarm.clone()));
-        Node {
-            control_loop: BlockSettler::new(ctx, alarms.clone()),
-            alarms,
-        }
-    }
-
-    pub(crate) fn scanner(&self) -> Node<Scanner> {
-        self.scanner_on(self.ledger.clone(), None)
-    }
-
-    pub(crate) fn scanner_on(
-        &self,
-        cluster: Arc<dyn Cluster>,
-        hook: Option<StepHook>,
-    ) -> Node<Scanner> {
-        let ctx = self.context(cluster, hook);
-        let alarms = Arc::new(Alarms::new("scans", ctx.metrics.alarm.clone()));
-        Node {
-            control_loop: Scanner::new(ctx, alarms.clone()),
-            alarms,
-        }
-    }
-
-    /// A second daemon that sees what the first one sees, for now.
-    pub(crate) fn add_second(&mut self) -> Arc<Mutex<FakeChain>> {
-        let second = Arc::new(Mutex::new(self.chain.lock().clone()));
-        self.second = Some(second.clone());
-        second
-    }
-
-    pub(crate) fn mine(&self, blocks: u64) {
-        self.chain.lock().mine(blocks);
-    }
-
-    /// Lets what is executed now become stable.
-    pub(crate) fn mine_to_stability(&self) {
-        self.mine(STABILITY + 1);
-    }
-
-    /// Books a found block that pays one miner all it brings.
-    pub(crate) fn record(&self, hash: Hash, height: u64, miner: &str) {
+    pub(super) fn credit(&self, miner: &str) {
+        let hash = self.chain().receive(REWARD);
         let share = Share {
-            miner: miner.into(),
-            worker: "rig".into(),
             scheme: Scheme::Solo.into(),
-            difficulty: 1000,
-            network_difficulty: vec![10],
-            height,
-            received_at_ms: 0,
-            expected_reward_atomic: 0,
-            listener_scheme: 0,
-            referral_code: String::new(),
+            ..sample_share(miner, 1_000, 10)
         };
-        let hash = hash.0.to_vec();
-        let record = RecordBlock {
-            hash,
-            height,
-            share: Some(share),
-            heights_late: 0,
-            node_id: 1,
-        };
-        assert_eq!(self.propose(Body::RecordBlock(record)), Outcome::Done);
+        self.done(record_block(hash, share.height, share));
+        self.done(settle_block(hash, REWARD, 1));
     }
 
-    /// Gives a miner a balance that the wallet covers.
-    pub(crate) fn credit(&self, miner: &str, amount_atomic: u64) {
-        let (hash, height) = self.chain.lock().mine_for_pool(amount_atomic);
-        self.record(hash, height, miner);
-        let settle = SettleBlock {
-            hash: hash.0.to_vec(),
-            amount_atomic,
-            topoheight: height,
-            ..SettleBlock::default()
-        };
-        assert_eq!(self.propose(Body::SettleBlock(settle)), Outcome::Done);
-        self.mine_to_stability();
+    pub(super) fn chain(&self) -> MutexGuard<'_, State> {
+        self.fake.0.lock()
     }
 
-    pub(crate) fn pause(&self, paused: bool) {
-        let reason = "by the test".to_owned();
-        self.propose(Body::PausePayouts(PausePayouts {
+    pub(super) fn propose(&self, body: Body) -> Outcome {
+        let command = Command {
+            coin: PARAMS.id.field(),
+            ..compose("test", Stopped.now_ms(), body)
+        };
+        self.ledger.propose_now(command).unwrap().outcome
+    }
+
+    pub(super) fn done(&self, body: Body) {
+        assert_eq!(self.propose(body), Outcome::Done);
+    }
+
+    pub(super) fn pause(&self, paused: bool) {
+        self.done(Body::PausePayouts(PausePayouts {
             paused,
-            reason,
+            reason: "test".into(),
             ..PausePayouts::default()
         }));
     }
 
-    /// The same node leads, in the next term.
-    pub(crate) fn next_term(&self) {
-        let old = self.ledger.leadership();
-        self.ledger.set_leadership(Leadership {
-            term: old.term + 1,
-            ..old
-        });
+    fn cluster(&self) -> Arc<dyn Cluster> {
+        CoinCluster::of(self.ledger.clone(), PARAMS.id)
     }
 
-    pub(crate) fn view<T: Send>(
+    pub(super) fn view<T: Send>(
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> T {
-        read(self.ledger.as_ref(), |state| query(&LedgerView::new(state)))
-            .expect("the ledger is readable")
+        read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
     }
 
-    pub(crate) fn miner(&self, address: &str) -> Miner {
-        self.view(|view| view.miner(address)).unwrap_or_default()
+    pub(super) fn open(&self) -> Vec<Payout> {
+        self.view(|view| view.open_payouts())
     }
 
-    pub(crate) fn open(&self) -> Option<Payout> {
-        self.view(|view| view.open_payout())
+    pub(super) fn leader(&self, step_hook: Option<StepHook>) -> Leader {
+        let config = PayoutConfig {
+            sighting_gap: Duration::ZERO,
+            resend_interval: Duration::ZERO,
+            retry_interval: Duration::ZERO,
+            ..PayoutConfig::default()
+        };
+        let coin = PayoutCoin {
+            chain: Arc::new(self.fake.clone()),
+            wallet: Some(Arc::new(self.fake.clone())),
+            peer_wallets: Arc::new(Vec::new),
+        };
+        let parts = PayoutParts {
+            cluster: self.cluster(),
+            clock: Arc::new(Stopped),
+            coin,
+            registry: Registry::new(),
+            step_hook,
+        };
+        let ctx = Arc::new(Context::new(config, parts).unwrap());
+        let alarms = Arc::new(alarms_of("payouts", &ctx));
+        Leader {
+            driver: PayoutDriver::new(ctx, alarms.clone()),
+            alarms,
+        }
     }
 
-    pub(crate) fn payouts(&self) -> Vec<Payout> {
-        self.view(|view| view.payouts(None, usize::MAX))
+    pub(super) async fn run(&self, leader: &mut Leader, blocks: u64) {
+        for _ in 0..blocks {
+            leader.work().await;
+            self.chain().mine(1);
+        }
     }
 
-    pub(crate) fn confirmed(&self) -> Vec<Payout> {
-        let is_confirmed =
-            |payout: &Payout| matches!(payout.status, PayoutStatus::Confirmed { .. });
-        self.payouts().into_iter().filter(is_confirmed).collect()
-    }
-
-    pub(crate) fn block(&self, hash: Hash) -> Block {
-        self.view(|view| view.block(&hash.0))
-            .expect("the block is recorded")
-    }
-
-    /// What the chain has transferred to an address for good or not.
-    pub(crate) fn executed_to(&self, address: &str) -> u64 {
-        let chain = self.chain.lock();
-        let transfers = chain.executed().flat_map(|tx| &tx.transfers);
-        transfers
-            .filter(|(to, _)| to == address)
-            .map(|(_, amount)| amount)
-            .sum()
-    }
-
-    /// The oracle: the chain and the books tell the same story of every payee and every payout.
-    pub(crate) fn check_books(&self) {
-        self.check_books_with_debts(|_| 0);
-    }
-
-    /// Like [`Self::check_books`], where an address may owe the pool up to `debt_max`.
-    pub(crate) fn check_books_with_debts(&self, debt_max: impl Fn(&str) -> u64) {
-        assert_eq!(
-            *self.uncommitted.lock(),
-            [],
-            "bytes were sent that were not committed"
-        );
+    /// The oracle: the chain has paid each miner what the ledger says, and nobody more than was earned.
+    pub(super) fn check_paid_once(&self) {
+        assert_eq!(self.open(), []);
+        assert!(self.view(|view| view.verify()).is_empty());
         for miner in self.view(|view| view.miners(None, usize::MAX)) {
-            let executed = self.executed_to(&miner.address);
-            assert_eq!(executed, miner.paid_atomic, "paid to {}", miner.address);
-            let kept = miner.balance_atomic
-                + miner.in_flight_atomic
-                + miner.paid_atomic
-                + miner.network_fees_atomic;
-            let (address, debt) = (&miner.address, miner.debt_atomic);
-            assert_eq!(miner.earned_atomic + debt, kept, "books of {address}");
-            assert!(debt <= debt_max(address), "{address} was overpaid");
+            let chain = self.chain();
+            let transfers = chain.executed.iter().flat_map(|(tx, _)| &tx.transfers);
+            let received: u64 = transfers
+                .filter(|it| it.0 == miner.address)
+                .map(|it| it.1)
+                .sum();
+            assert_eq!(received, miner.paid_atomic, "{miner:?}");
+            assert!((REWARD * 8 / 10..=REWARD).contains(&received), "{miner:?}");
+            assert_eq!(miner.debt_atomic, 0, "{miner:?}");
         }
-        let chain = self.chain.lock();
-        for payout in self.payouts() {
-            let hashes: Vec<Hash> = payout.variants.iter().map(|v| Hash(v.tx_hash)).collect();
-            let executed = chain
-                .executed()
-                .filter(|tx| hashes.contains(&tx.hash()))
-                .count();
-            let is_confirmed = matches!(payout.status, PayoutStatus::Confirmed { .. });
-            assert_eq!(
-                executed,
-                usize::from(is_confirmed),
-                "executions of {payout:?}"
-            );
-        }
-        let accounts = self.view(|view| view.accounts());
-        let ours = chain.executed().filter(|tx| tx.salt < FOREIGN_SALT);
-        let fees: u64 = ours.map(|tx| tx.fee).sum();
-        let borne = accounts.network_fees_atomic + accounts.network_fees_pool_atomic;
-        assert_eq!(borne, u128::from(fees));
-        let owed = accounts.balances_atomic;
-        assert!(
-            u128::from(chain.balance()) >= owed,
-            "the wallet covers what the pool owes"
-        );
-    }
-
-    pub(crate) fn is_all_paid(&self) -> bool {
-        let payable = self.view(|view| view.payable(THRESHOLD, 1));
-        self.open().is_none() && payable.is_empty()
-    }
-
-    /// Goes on, a block at a time, until every payable balance is paid.
-    pub(crate) async fn finish(&self, driver: &mut Node<PayoutDriver>) {
-        let mut last = None;
-        for _ in 0..400 {
-            let step = driver.step().await;
-            if self.is_all_paid() {
-                return self.check_books();
-            }
-            if !step.acted() {
-                self.mine(1);
-                self.clock.advance(100);
-            }
-            last = Some(step);
-        }
-        panic!(
-            "the payout does not end: {last:?}, {:?}",
-            driver.alarms.list()
-        );
     }
 }

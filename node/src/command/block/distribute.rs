@@ -8,7 +8,8 @@ use raftpool_api::dto::stray::{DistributeRequest, Distribution};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 use crate::words::{counted, duration};
 
@@ -37,15 +38,19 @@ pub(crate) struct DistributeArgs {
     force: bool,
 }
 
-pub(super) async fn execute(args: &DistributeArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client
+        .select(option, Access::financial_if(args.apply))
+        .await?;
+    let coin = client.coin();
     let mut question = paths::DISTRIBUTION
         .with("hash", &args.hash)
         .with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {
         question = question.with("miner", miner);
     }
-    print!("{}", preview(&client.get(question).await?.value));
+    print!("{}", preview(&client.get(question).await?.value, coin));
     let Some(reason) = args.reason.clone().filter(|_| args.apply) else {
         println!("nothing was changed; to distribute the block, add --apply --reason TEXT");
         return Ok(());
@@ -63,12 +68,12 @@ pub(super) async fn execute(args: &DistributeArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn preview(plan: &Distribution) -> String {
+fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
     let mut text = format!(
-        "the block paid {} XEL; as a {} block it credits {} XEL to {}\n",
-        xel(plan.amount_atomic),
+        "the block paid {}; as a {} block it credits {} to {}\n",
+        coin.amount(plan.amount_atomic),
         plan.scheme,
-        xel(plan.credited_atomic),
+        coin.amount(plan.credited_atomic),
         counted(plan.miners, "miner")
     );
     // Writing to a string cannot fail.
@@ -87,13 +92,18 @@ fn preview(plan: &Distribution) -> String {
         );
     }
     for part in &plan.parts {
-        let _ = write!(text, "  {} XEL to {}", xel(part.amount_atomic), part.miner);
+        let _ = write!(
+            text,
+            "  {} to {}",
+            coin.amount(part.amount_atomic),
+            part.miner
+        );
         let _ = match part.already_paid_atomic.0 {
             0 => writeln!(text),
             paid => writeln!(
                 text,
-                ", of which {} XEL was paid before the restore",
-                xel(paid)
+                ", of which {} was paid before the restore",
+                coin.amount(paid)
             ),
         };
     }

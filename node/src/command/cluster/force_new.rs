@@ -54,6 +54,6 @@ pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
         "node {} is the only member of a new cluster",
         identity.node_id
     );
-    tell_what_comes_next(identity);
+    tell_what_comes_next(&config, identity);
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! `raftpool cluster status` and `raftpool cluster check`
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::process::ExitCode;
 
@@ -7,10 +8,12 @@ use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::names::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
 use raftpool_api::paths;
+use serde::Serialize;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat};
 use crate::node::EXPIRED_FAULT;
+use crate::words;
 
 const COLUMNS: [&str; 13] = [
     "NODE",
@@ -31,14 +34,59 @@ const COLUMNS: [&str; 13] = [
 /// Entries a node may lack when another one is stopped: they arrive within a moment.
 const LAG_MAX: u64 = 100;
 
+/// The nodes as each coin but the default one sees them, by the coin's name.
+type OtherCoins = BTreeMap<String, Vec<ClusterNode>>;
+
+/// The JSON output of `raftpool cluster status`.
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    status: &'a ClusterStatus,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    coins: OtherCoins,
+}
+
 pub(super) async fn status(args: &LookArgs) -> anyhow::Result<ExitCode> {
-    let status = AdminClient::of(&args.config)?.get(paths::CLUSTER).await?;
+    let client = AdminClient::of(&args.config)?;
+    let status = &client.get(paths::CLUSTER).await?;
+    let coins = other_coins(&client).await?;
     if args.output == OutputFormat::Json {
-        println!("{}", serde_json::to_string_pretty(&status)?);
+        println!(
+            "{}",
+            serde_json::to_string_pretty(&Report { status, coins })?
+        );
     } else {
-        print!("{}", node_table(&status));
+        print!("{}{}", node_table(status), coin_table(&coins));
     }
     Ok(exit_code(status.health))
+}
+
+async fn other_coins(client: &AdminClient) -> anyhow::Result<OtherCoins> {
+    // The status of the nodes is needed most when the ledger, which lists the coins, is unreadable.
+    let coins = client.coins().await.unwrap_or_default();
+    let mut others = OtherCoins::new();
+    for coin in coins.into_iter().filter(|coin| !coin.is_default) {
+        let (name, client) = (coin.name.clone(), client.for_coin(coin));
+        others.insert(name, client.get(paths::CLUSTER).await?.nodes);
+    }
+    Ok(others)
+}
+
+/// The columns of the node table that depend on the coin; nothing for a pool with one coin.
+fn coin_table(coins: &OtherCoins) -> String {
+    if coins.is_empty() {
+        return String::new();
+    }
+    let columns = ["COIN", "NODE", "SERVING", "DAEMON", "MINERS", "SHARES/S"];
+    let mut rows = vec![columns.map(str::to_owned)];
+    for (name, nodes) in coins {
+        rows.extend(nodes.iter().map(|node| {
+            let [id, .., daemon, miners, shares] = row(node);
+            let serving = if node.serving { "yes" } else { "no" };
+            [name.clone(), id, serving.to_owned(), daemon, miners, shares]
+        }));
+    }
+    format!("\n{}", words::table(&rows))
 }
 
 pub(super) async fn check(args: &LookArgs) -> anyhow::Result<ExitCode> {
@@ -87,7 +135,7 @@ fn node_table(status: &ClusterStatus) -> String {
     rows.extend(status.nodes.iter().map(row));
     let mut text = String::new();
     if !status.nodes.is_empty() {
-        text.push_str(&align(&rows));
+        text.push_str(&words::table(&rows));
     }
     let health = match status.health {
         Health::Healthy => "healthy",
@@ -173,23 +221,6 @@ fn row(node: &ClusterNode) -> [String; 13] {
 fn mebibytes(bytes: u64) -> String {
     let tenths = bytes / (1024 * 1024 / 10);
     format!("{}.{} MiB", tenths / 10, tenths % 10)
-}
-
-fn align(rows: &[[String; 13]]) -> String {
-    let width = |column: usize| {
-        let cells = rows.iter().map(|row| row[column].chars().count());
-        cells.max().unwrap_or(0)
-    };
-    let mut text = String::new();
-    for row in rows {
-        let mut line = String::new();
-        for (column, cell) in row.iter().enumerate() {
-            let _ = write!(line, "{cell:<width$}  ", width = width(column));
-        }
-        text.push_str(line.trim_end());
-        text.push('\n');
-    }
-    text
 }
 
 /// For each node what speaks against stopping it now, and whether nothing does for any of them.
@@ -311,5 +342,14 @@ mod tests {
         assert!(!is_each_safe);
         assert!(table[0].1.is_some() && table[1].1.is_some());
         assert_eq!(table[2], (3, None), "it is stopped already");
+    }
+
+    #[test]
+    fn only_a_pool_with_several_coins_has_a_table_of_coins() {
+        assert_eq!(coin_table(&OtherCoins::new()), "");
+        let text = coin_table(&OtherCoins::from([("monero".into(), status().nodes)]));
+        let expected = "\nCOIN    NODE  SERVING  DAEMON  MINERS  SHARES/S\n\
+                        monero  1     yes      9       2       1.500\n";
+        assert!(text.starts_with(expected), "{text}");
     }
 }

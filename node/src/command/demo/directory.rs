@@ -17,10 +17,11 @@ const MARK_TEXT: &str =
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
 /// Files and folders in the directory itself; the logs come on top.
-const NAMES: [&str; 11] = [
+const NAMES: [&str; 12] = [
     "accounts.key",
     "authority",
     "balancer.json",
+    super::monero::NAME,
     "network.json",
     "network.log",
     "network-state.json",
@@ -52,6 +53,11 @@ pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
     let mark = directory.join(MARK);
     crate::files::write(&mark, MARK_TEXT.as_bytes())
         .with_context(|| format!("cannot write {}", mark.display()))
+}
+
+/// Whether an earlier run has created this file or folder.
+pub(super) fn has(directory: &Path, name: &str) -> bool {
+    is_ours(directory) && directory.join(name).exists()
 }
 
 /// Removes what earlier runs have made, and the directory when nothing else is in it.

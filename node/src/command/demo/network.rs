@@ -9,6 +9,7 @@ use raftpool_raft::CertificateAuthority;
 use serde::{Deserialize, Serialize};
 
 use super::directory::CONFIGURATION_HEAD;
+use super::monero::DemoMonero;
 use super::{balancer, incentives};
 use crate::command::account::make_key_file;
 use crate::process::DevnetAddresses;
@@ -55,6 +56,7 @@ pub(super) struct Shared<'a> {
     /// `None` if the environment configures email.
     pub(super) mail_port: Option<u16>,
     pub(super) has_incentives: bool,
+    pub(super) monero: Option<&'a DemoMonero>,
 }
 
 /// Where the demo keeps what.
@@ -234,8 +236,10 @@ impl Layout {
     }
 
     pub(super) fn configure(&self, shared: &Shared<'_>, ports: &[NodePorts]) -> anyhow::Result<()> {
-        for (node, ports) in NODES.into_iter().zip(ports) {
-            write(&self.config(node), &configuration(shared, node, ports))?;
+        for (position, (node, ports)) in NODES.into_iter().zip(ports).enumerate() {
+            let mut text = configuration(shared, node, ports);
+            text.extend(shared.monero.map(|monero| monero.sections(position)));
+            write(&self.config(node), &text)?;
         }
         Ok(())
     }

@@ -12,22 +12,23 @@ use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::miner::MinerDetail;
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::pool::PoolAndNode;
-use raftpool_api::paths::{self, Get, public};
-use serde::de::DeserializeOwned;
+use raftpool_api::paths::{self, public};
 use serde_json::json;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::TryRecvError;
 use tokio::task::JoinSet;
 
 use super::account::SampleAccount;
+use super::api::Api;
 use super::mailbox::{self, Email, Mailbox};
+use super::monero::{self, DemoMonero, view::MoneroScene};
 use super::network::{
     BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NODES, NodePorts, Shared, write,
 };
 use super::operator::Operator;
 use super::retarget::Retarget;
 use super::{DemoRunArgs, incentives};
-use crate::admin_client::{AdminClient, Missing, url};
+use crate::admin_client::{AdminClient, Missing};
 use crate::config::{Config, environment};
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 use crate::words::chain_of;
@@ -81,6 +82,7 @@ pub(super) struct DemoPool {
     retarget: Retarget,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
+    monero: Option<DemoMonero>,
     /// `None` until the cluster serves.
     operator: Option<Operator>,
     account: Option<SampleAccount>,
@@ -117,12 +119,13 @@ pub(super) struct Scene {
     /// The newest first, as the payouts.
     pub(super) blocks: Vec<Block>,
     pub(super) payouts: Vec<PayoutSummary>,
+    pub(super) monero: Option<MoneroScene>,
 }
 
 impl DemoPool {
     /// Starts all processes: first the network, then the nodes, which are formed into a cluster
     /// the first time, then the miners.
-    pub(super) async fn start(args: &DemoRunArgs) -> anyhow::Result<Self> {
+    pub(super) async fn start(args: &DemoRunArgs, has_monero: bool) -> anyhow::Result<Self> {
         let layout = Layout::new(&args.directory)?;
         let executable = std::env::current_exe().context("cannot locate the raftpool binary")?;
         layout.forget_addresses();
@@ -133,6 +136,10 @@ impl DemoPool {
         let mailbox = Mailbox::start().await.context("cannot listen for email")?;
         let emails = mailbox.subscribe();
         let mailbox = (!mailbox::is_overridden(&environment()?)).then_some(mailbox);
+        let monero = match has_monero {
+            true => Some(DemoMonero::start(&args.directory).await?),
+            false => None,
+        };
         let arguments = layout.network_arguments(args.dialect);
         let log = layout.log("network");
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
@@ -148,6 +155,7 @@ impl DemoPool {
             site_port: balancer.site,
             mail_port: mailbox.as_ref().map(|mailbox| mailbox.port),
             has_incentives: has_sample_data,
+            monero: monero.as_ref(),
         };
         layout.configure(&shared, &ports)?;
         let http = reqwest::Client::builder().timeout(QUESTION_TIMEOUT).build();
@@ -157,6 +165,7 @@ impl DemoPool {
             network,
             nodes: BTreeMap::new(),
             miners: Vec::new(),
+            monero,
             operator: None,
             account: None,
             balancer,
@@ -166,21 +175,29 @@ impl DemoPool {
             retarget: Retarget::default(),
             http: http.context("cannot create the HTTP client")?,
         };
-        for id in NODES {
-            let node = pool.start_node(id).await?;
-            pool.nodes.insert(id, node);
-        }
-        pool.form_cluster(&ports).await?;
-        for id in NODES {
-            pool.wait_until_serving(id).await?;
-        }
-        pool.write_process_ids()?;
-        pool.operator = Some(pool.find_operator().await?);
+        pool.start_cluster(&ports).await?;
         pool.start_miners(args.load)?;
         if has_sample_data {
             pool.create_sample_data(mailbox)?;
         }
         Ok(pool)
+    }
+
+    async fn start_cluster(&mut self, ports: &[NodePorts]) -> anyhow::Result<()> {
+        for id in NODES {
+            let node = self.start_node(id).await?;
+            self.nodes.insert(id, node);
+        }
+        self.form_cluster(ports).await?;
+        for id in NODES {
+            self.wait_until_serving(id).await?;
+        }
+        self.write_process_ids()?;
+        self.operator = Some(self.find_operator().await?);
+        if self.monero.is_some() {
+            monero::allow_coins(&self.client()?).await?;
+        }
+        Ok(())
     }
 
     /// Runs in the background, because the account has to wait for the miners' first shares.
@@ -328,6 +345,7 @@ impl DemoPool {
             let miner = Process::start(worker, &self.executable, &arguments, &[], &log)?;
             self.miners.push(miner);
         }
+        self.monero.iter_mut().for_each(DemoMonero::start_mining);
         Ok(())
     }
 
@@ -360,6 +378,7 @@ impl DemoPool {
         if let Some(error) = others.filter_map(Process::ended).next() {
             return Err(error.into());
         }
+        self.monero.iter_mut().try_for_each(DemoMonero::check)?;
         let mut back = Vec::new();
         for (id, node) in &mut self.nodes {
             match (node.process.as_mut().and_then(Process::ended), node.died_at) {
@@ -424,52 +443,33 @@ impl DemoPool {
     }
 
     async fn scene_of(&self, addresses: &NodeAddresses) -> anyhow::Result<Scene> {
-        let api = format!("http://{}", addresses.api);
+        let api = Api::new(&self.http, addresses.api);
         let mut miners: Vec<(String, Option<MinerDetail>)> = Vec::new();
         for (name, address) in miner_addresses() {
-            let miner = self.find(&api, public::MINER.of(address)).await?;
+            let miner = api.find(public::MINER.of(address)).await?;
             miners.push((name.to_owned(), miner.map(|miner| miner.value)));
         }
-        let blocks = self.get(&api, public::BLOCKS.with("limit", 8)).await?;
-        let payouts = self.get(&api, public::PAYOUTS.with("limit", 4)).await?;
+        let blocks = api.get(public::BLOCKS.with("limit", 8)).await?;
+        let payouts = api.get(public::PAYOUTS.with("limit", 4)).await?;
         let state = self.http.get(format!("{}/control/state", self.control));
         let state: serde_json::Value = state.send().await?.json().await?;
         Ok(Scene {
             base_fee_atomic: state["base_fee_atomic"].as_u64(),
             stratum: self.stratum(),
-            pool: self.get(&api, public::POOL).await?,
-            nodes: self.get(&api, public::NODES).await?,
+            pool: api.get(public::POOL).await?,
+            nodes: api.get(public::NODES).await?,
             process_ids: self.process_ids(),
             miners,
             blocks: blocks.value.items,
             payouts: payouts.value.items,
+            monero: match &self.monero {
+                Some(monero) => Some(MoneroScene::read(monero, api).await?),
+                None => None,
+            },
             balancer: self.balancer,
             operator: self.operator.clone(),
             account: self.account.clone(),
         })
-    }
-
-    async fn get<T: DeserializeOwned>(&self, api: &str, question: Get<T>) -> anyhow::Result<T> {
-        let path = question.path().to_owned();
-        let answer = self.find(api, question).await?;
-        answer.with_context(|| format!("the node returned 404 for {path}"))
-    }
-
-    /// The answer, or nothing when there is no such thing (yet).
-    async fn find<T: DeserializeOwned>(
-        &self,
-        api: &str,
-        question: Get<T>,
-    ) -> anyhow::Result<Option<T>> {
-        let answer = self.http.get(url(api, &question)?).send().await?;
-        if answer.status() == reqwest::StatusCode::NOT_FOUND {
-            return Ok(None);
-        }
-        let answer = answer.error_for_status()?.bytes().await?;
-        let read = serde_json::from_slice(&answer);
-        let read =
-            read.with_context(|| format!("cannot parse the response from {}", question.path()))?;
-        Ok(Some(read))
     }
 
     /// Stops the miners first and the network last.
@@ -485,6 +485,9 @@ impl DemoPool {
             }
         }
         self.network.stop(STOP_DEADLINE).await;
+        if let Some(monero) = self.monero.take() {
+            monero.stop().await;
+        }
     }
 }
 

@@ -13,6 +13,7 @@ use raftpool_api::dto::names::BlockState;
 use raftpool_api::dto::node::Node;
 use raftpool_api::dto::pool::PoolAndNode;
 
+use super::monero::view::MoneroScene;
 use super::pool::{Scene, miner_addresses};
 use super::story::Story;
 use crate::amount::{xel, xel_if_known};
@@ -63,12 +64,10 @@ impl Screen {
                 .is_none_or(|last| last.elapsed() >= SUMMARY_EVERY);
             if is_due {
                 self.last_summary = Some(Instant::now());
-                let _ = writeln!(
-                    text,
-                    "{:>5} s  {}",
-                    self.start.elapsed().as_secs(),
-                    summary(scene)
-                );
+                let monero = scene.monero.as_ref().map(MoneroScene::summary);
+                for line in std::iter::once(summary(scene)).chain(monero) {
+                    let _ = writeln!(text, "{:>5} s  {line}", self.start.elapsed().as_secs());
+                }
             }
         } else {
             text.push_str(CLEAR);
@@ -102,6 +101,9 @@ fn entrances(scene: &Scene) -> Vec<String> {
     lines.push(format!("stratum  {}", scene.stratum.join(", ")));
     let miners = miner_addresses().into_iter();
     lines.extend(miners.map(|(name, address)| format!("{name:<9}{address}")));
+    if let Some(monero) = &scene.monero {
+        lines.extend(monero.entrances(&site));
+    }
     lines
 }
 
@@ -144,6 +146,11 @@ fn full(scene: &Scene, story: &Story, away: &[(u64, u64)], elapsed: Duration) ->
     let maturing = scene.blocks.iter();
     let maturing = maturing.filter(|block| block.status == BlockState::Maturing);
     lines.extend(maturing.map(|block| maturity(block, &scene.pool.value.node)));
+    if let Some(monero) = &scene.monero {
+        lines.push(String::new());
+        lines.extend(monero.lines());
+        lines.push(String::new());
+    }
     lines.extend(story.lines().iter().map(|told| format!("  {told}")));
     lines.join("\n") + "\n"
 }
@@ -224,7 +231,7 @@ fn miner_line(name: &str, known: Option<&MinerDetail>) -> String {
 }
 
 /// A bar from found to stable.
-fn maturity(block: &Block, node: &Node) -> String {
+pub(super) fn maturity(block: &Block, node: &Node) -> String {
     const WIDTH: u64 = 24;
     let next = node.template.as_ref().map_or(0, |template| template.height);
     let depth = node.stability_heights.max(1);
@@ -246,6 +253,6 @@ fn base_fee(per_kib_atomic: Option<u64>) -> String {
 }
 
 /// A value, or nothing where there is none.
-fn shown(value: Option<impl Display>) -> String {
+pub(super) fn shown(value: Option<impl Display>) -> String {
     value.map_or_else(String::new, |value| value.to_string())
 }

@@ -3,14 +3,16 @@
 use std::collections::HashMap;
 use std::fmt::Display;
 
+use raftpool_api::dto::Decimal;
 use raftpool_api::dto::block::Block;
 use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::names::{BlockState, PayoutStage, Role};
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::word::Word;
+use raftpool_ledger::coin::{CoinParams, Currency};
 
+use super::monero;
 use super::pool::{MINERS, Scene};
-use crate::amount::{xel, xel_if_known};
 use crate::words::counted;
 
 /// How many lines the screen has room for.
@@ -26,7 +28,8 @@ pub(super) struct Story {
     /// Status of each block and payout as it was told.
     told: HashMap<String, String>,
     shares_told: bool,
-    payouts_confirmed: u64,
+    /// By the prefix of each coin's lines.
+    payouts_confirmed: HashMap<&'static str, u64>,
     is_first_scene_over: bool,
 }
 
@@ -38,18 +41,11 @@ impl Story {
             self.tell("first share accepted and stored on disk in the replicated log".into());
         }
         self.follow_nodes(&scene.nodes);
-        for block in scene.blocks.iter().rev() {
-            if self.is_news("block", block.number, block.status.as_str()) {
-                self.tell(block_line(block));
-            }
-        }
-        for payout in scene.payouts.iter().rev() {
-            if self.is_news("payout", payout.id, payout.status.as_str()) {
-                let is_confirmed = payout.status == PayoutStage::Confirmed;
-                let is_new_confirmation = is_confirmed && self.is_first_scene_over;
-                self.payouts_confirmed += u64::from(is_new_confirmation);
-                self.tell(payout_line(payout));
-            }
+        let currency = CoinParams::DEFAULT.currency;
+        self.follow_coin("", currency, &scene.blocks, &scene.payouts);
+        if let Some(coin) = &scene.monero {
+            let currency = monero::view::currency();
+            self.follow_coin("Monero ", currency, &coin.blocks, &coin.payouts);
         }
         if !self.is_first_scene_over {
             self.is_first_scene_over = true;
@@ -74,9 +70,9 @@ impl Story {
         self.lines.drain(..surplus);
     }
 
-    /// Payouts that were confirmed since the demo was started.
+    /// Payouts that were confirmed since the demo was started, for the coin with the fewest.
     pub(super) fn payouts_confirmed(&self) -> u64 {
-        self.payouts_confirmed
+        self.payouts_confirmed.values().copied().min().unwrap_or(0)
     }
 
     /// The newest lines, oldest first.
@@ -87,6 +83,31 @@ impl Story {
     /// Takes the lines that were not taken yet.
     pub(super) fn take_unprinted(&mut self) -> Vec<String> {
         std::mem::take(&mut self.unprinted)
+    }
+
+    fn follow_coin(
+        &mut self,
+        prefix: &'static str,
+        currency: Currency,
+        blocks: &[Block],
+        payouts: &[PayoutSummary],
+    ) {
+        for block in blocks.iter().rev() {
+            let id = format!("{prefix}{}", block.number);
+            if self.is_news("block", id, block.status.as_str()) {
+                self.tell(format!("{prefix}{}", block_line(block, currency)));
+            }
+        }
+        let mut confirmed = 0;
+        for payout in payouts.iter().rev() {
+            let id = format!("{prefix}{}", payout.id);
+            if self.is_news("payout", id, payout.status.as_str()) {
+                let is_confirmed = payout.status == PayoutStage::Confirmed;
+                confirmed += u64::from(is_confirmed && self.is_first_scene_over);
+                self.tell(format!("{prefix}{}", payout_line(payout, currency)));
+            }
+        }
+        *self.payouts_confirmed.entry(prefix).or_default() += confirmed;
     }
 
     fn follow_nodes(&mut self, nodes: &Nodes) {
@@ -126,13 +147,13 @@ impl Story {
     }
 }
 
-fn block_line(block: &Block) -> String {
+fn block_line(block: &Block, currency: Currency) -> String {
     let number = block.number;
     match block.status {
         Word::Known(BlockState::Settled) => format!(
-            "block {number} settled: {} XEL, including a pool fee of {} XEL",
-            xel_if_known(block.amount_atomic),
-            xel_if_known(block.fee_atomic)
+            "block {number} settled: {}, including a pool fee of {}",
+            amount(block.amount_atomic, currency),
+            amount(block.fee_atomic, currency)
         ),
         Word::Known(BlockState::Orphaned) => {
             let reason = block.orphan_reason.as_deref().unwrap_or_default();
@@ -147,7 +168,7 @@ fn block_line(block: &Block) -> String {
     }
 }
 
-fn payout_line(payout: &PayoutSummary) -> String {
+fn payout_line(payout: &PayoutSummary, currency: Currency) -> String {
     let (id, payees) = (payout.id, counted(payout.payees, "miner"));
     match payout.status {
         Word::Known(PayoutStage::Signed) => {
@@ -156,8 +177,8 @@ fn payout_line(payout: &PayoutSummary) -> String {
         Word::Known(PayoutStage::Confirmed) => {
             let hash = payout.tx_hash.map(|hash| hash.to_string());
             format!(
-                "payout {id} confirmed: {} XEL to {payees}, transaction {}",
-                xel(payout.transfer_atomic),
+                "payout {id} confirmed: {} to {payees}, transaction {}",
+                amount(Some(payout.transfer_atomic), currency),
                 hash.unwrap_or_default()
             )
         }
@@ -166,13 +187,21 @@ fn payout_line(payout: &PayoutSummary) -> String {
             format!("payout {id} cancelled: {reason}")
         }
         _ => format!(
-            "payout {id} reserved: {} XEL for {payees}",
-            xel(payout.debit_atomic)
+            "payout {id} reserved: {} for {payees}",
+            amount(Some(payout.debit_atomic), currency)
         ),
     }
 }
 
+fn amount(atomic: Option<Decimal>, currency: Currency) -> String {
+    let number = atomic.map_or_else(|| "?".to_owned(), |it| currency.amount(it.0).fixed());
+    format!("{number} {}", currency.symbol())
+}
+
 fn name_of(address: &str) -> String {
+    if address == monero::miner_address().as_str() {
+        return monero::MINER_NAME.to_owned();
+    }
     let known = MINERS.iter().find(|(_, known, _)| *known == address);
     known.map_or_else(|| short(address), |(name, _, _)| (*name).to_owned())
 }

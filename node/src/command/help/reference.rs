@@ -12,7 +12,8 @@ fn reference() -> String {
         "# Commands\n\n\
          This page is generated from the command-line help; do not edit it.\n\
          `raftpool COMMAND --help` prints the same text, and `raftpool man DIRECTORY` \
-         generates man pages.\n",
+         generates man pages.\n\
+         Commands about one coin also take [`--coin NAME`](coins.md#commands).\n",
     );
     let mut root = Cli::command();
     root.build();
@@ -44,6 +45,7 @@ fn write_command(text: &mut String, parents: &[String], command: &Command) {
     let subcommands: Vec<_> = command.get_subcommands().collect();
     let arguments: Vec<_> = command
         .get_arguments()
+        .filter(|argument| !argument.is_global_set())
         .filter(|argument| !argument.is_hide_set() && argument.get_id() != "help")
         .collect();
     if !arguments.is_empty() {

@@ -4,19 +4,21 @@
 //! if the file's other numbers show that the point, and never the comma, is its decimal separator.
 
 use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
+use raftpool_ledger::coin::Currency;
 
-use crate::amount::{DECIMALS, without_unit};
+use crate::amount::TypedAmount;
 
 /// Reads the amounts of one file.
 pub(super) struct Coins {
+    currency: Currency,
     decimal_separator: Option<char>,
 }
 
 impl Coins {
     /// Learns the decimal separator from all cells that hold amounts.
-    pub(super) fn of<'a>(cells: impl Iterator<Item = &'a str>) -> Self {
+    pub(super) fn of<'a>(cells: impl Iterator<Item = &'a str>, currency: Currency) -> Self {
         let mut separators = cells.filter_map(|cell| {
-            let (text, exponent) = split_exponent(bare(cell));
+            let (text, exponent) = split_exponent(bare(cell, currency));
             let has_fraction = number(text).is_ok_and(|number| !number.fraction.is_empty());
             let separator = text.chars().rfind(|c| matches!(c, '.' | ','));
             separator.filter(|_| has_fraction || exponent.is_some())
@@ -24,6 +26,7 @@ impl Coins {
         let first = separators.next();
         let is_consistent = separators.all(|other| Some(other) == first);
         Self {
+            currency,
             decimal_separator: first.filter(|_| is_consistent),
         }
     }
@@ -35,7 +38,7 @@ impl Coins {
         }
         let shown: String = trimmed(cell).chars().take(60).collect();
         let shown = shown.escape_debug();
-        let (text, exponent) = split_exponent(bare(cell));
+        let (text, exponent) = split_exponent(bare(cell, self.currency));
         if text.starts_with(['-', '\u{2212}', '(']) {
             return Err(format!("`{shown}` is negative; debts cannot be imported"));
         }
@@ -48,6 +51,10 @@ impl Coins {
                 let (whole, fraction) = (whole.to_owned(), fraction.to_owned());
                 TypedNumber { whole, fraction }
             }
+            Err(_) if TypedAmount::parse(text).is_ok() => {
+                let symbol = self.currency.symbol();
+                return Err(format!("`{shown}` is not an amount in {symbol}"));
+            }
             Err(_) => return Err(format!("`{shown}` is not an amount such as 1500 or 0.5")),
         };
         let shift = match exponent.map(str::parse::<i8>) {
@@ -59,7 +66,8 @@ impl Coins {
                 ));
             }
         };
-        let digits = format!("0{whole}{fraction:0<DECIMALS$.DECIMALS$}");
+        let decimals = self.currency.decimals() as usize;
+        let digits = format!("0{whole}{fraction:0<decimals$.decimals$}");
         let digits = &digits[..digits.len().saturating_sub(shift).max(1)];
         let amount = digits
             .parse()
@@ -69,9 +77,13 @@ impl Coins {
 }
 
 /// Without the unit, and the marks with which spreadsheets force text or a sign.
-fn bare(cell: &str) -> &str {
+fn bare(cell: &str, currency: Currency) -> &str {
     let text = trimmed(cell).trim_start_matches(['\'', '+']);
-    trimmed(without_unit(text).unwrap_or(text))
+    let symbol = currency.symbol();
+    match text.split_at_checked(text.len().saturating_sub(symbol.len())) {
+        Some((digits, unit)) if unit.eq_ignore_ascii_case(symbol) => trimmed(digits),
+        _ => trimmed(text),
+    }
 }
 
 /// Spreadsheets write small amounts as `5E-05`.
@@ -89,9 +101,11 @@ fn split_exponent(text: &str) -> (&str, Option<&str>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pool_coin::PoolCoin;
 
     fn read(cell: &str, others: &[&str]) -> Result<Option<u64>, String> {
-        Coins::of(others.iter().copied().chain([cell])).read(cell)
+        let cells = others.iter().copied().chain([cell]);
+        Coins::of(cells, PoolCoin::default().currency).read(cell)
     }
 
     #[test]
@@ -143,5 +157,14 @@ mod tests {
                 "{problem}"
             );
         }
+    }
+
+    #[test]
+    fn amounts_have_the_decimals_and_the_symbol_of_their_coin() {
+        let coins = Coins::of(std::iter::empty(), PoolCoin::sample().currency);
+        assert_eq!(coins.read("0.123456789012 xmr"), Ok(Some(123_456_789_012)));
+        assert_eq!(coins.read("5E-12"), Ok(Some(5)));
+        let problem = coins.read("1.5 XEL").unwrap_err();
+        assert_eq!(problem, "`1.5 XEL` is not an amount in XMR");
     }
 }

@@ -5,19 +5,20 @@ use std::fmt::Write;
 
 use anyhow::ensure;
 use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
-use raftpool_chain::{Address, Network};
 
 use super::Decision;
 use super::rows::{Balance, listed};
-use crate::amount::xel;
+use crate::coins::Recipient;
+use crate::pool_coin::PoolCoin;
 
-/// A pool pays a balance less its withdrawal fee, which is assumed to be at most 2 % or 0.01 XEL.
+/// A pool pays a balance less its withdrawal fee, which is assumed to be at most 2 % or 0.01 coins.
 const FEE_DIVISOR: u128 = 50;
-const FEE_ATOMIC: u128 = 1_000_000;
+const FEES_PER_COIN: u64 = 100;
 
 #[derive(Default)]
 pub(super) struct Plan {
     is_undo: bool,
+    coin: PoolCoin,
     /// The balances to credit, or to take back.
     pub(super) new: Vec<Balance>,
     /// Addresses for which the ledger already has the wanted state.
@@ -33,15 +34,17 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn new(is_undo: bool) -> Self {
+    pub(super) fn new(is_undo: bool, coin: PoolCoin) -> Self {
         Self {
             is_undo,
+            coin,
             ..Self::default()
         }
     }
 
     /// Compares rows with the opening balances that the ledger has for their addresses.
     pub(super) fn add(&mut self, batch: &[Balance], ledger: &OpeningBalances) {
+        let coin = &self.coin;
         self.pool_threshold_atomic = ledger.pool_threshold_atomic.0;
         for (balance, known) in batch.iter().zip(&ledger.amounts_atomic) {
             let known = known.map(|known| u64::try_from(known.0).unwrap_or(u64::MAX));
@@ -54,10 +57,10 @@ impl Plan {
                 (false, Some(known)) if known == balance.amount_atomic => self.unchanged += 1,
                 (false, None | Some(0)) => self.new.push(balance.clone()),
                 (false, Some(known)) => self.conflicts.push(format!(
-                    "{}: {} XEL was imported, the file has {} XEL",
-                    balance.address.as_str(),
-                    xel(known),
-                    xel(balance.amount_atomic)
+                    "{}: {} was imported, the file has {}",
+                    balance.address,
+                    coin.amount(known),
+                    coin.amount(balance.amount_atomic)
                 )),
             }
         }
@@ -67,24 +70,24 @@ impl Plan {
     pub(super) fn compare_with_wallet(
         &mut self,
         wallet: &ImportWallet,
-        network: Network,
         decision: Option<Decision>,
     ) {
         self.surplus_atomic = Some(wallet.surplus_atomic.0);
-        let recipients = wallet.recipients.iter().filter_map(|recipient| {
-            let address = Address::parse(&recipient.address, network).ok()?;
-            Some(((*address.public_key(), recipient.data.clone()), recipient))
+        let coin = &self.coin;
+        let recipients = wallet.recipients.iter().map(|sent| {
+            let (address, data) = (sent.address.clone(), sent.data.clone());
+            (Recipient { address, data }, sent)
         });
         let recipients: HashMap<_, _> = recipients.collect();
         for balance in &mut self.new {
-            let data = balance.address.data_json().map(|data| data.to_string());
-            let recipient = recipients.get(&(*balance.address.public_key(), data));
-            let Some(evidence) = recipient.and_then(|it| evidence_of_payment(balance, it)) else {
+            let recipient = recipients.get(&balance.recipient);
+            let Some(evidence) = recipient.and_then(|it| evidence_of_payment(balance, it, coin))
+            else {
                 continue;
             };
-            let (address, amount) = (balance.address.as_str(), xel(balance.amount_atomic));
+            let (address, amount) = (balance.address.as_str(), coin.amount(balance.amount_atomic));
             self.suspects
-                .push(format!("{address}: balance {amount} XEL; {evidence}"));
+                .push(format!("{address}: balance {amount}; {evidence}"));
             self.suspect_atomic += u128::from(balance.amount_atomic);
             if decision == Some(Decision::Skip) {
                 balance.amount_atomic = 0;
@@ -98,6 +101,7 @@ impl Plan {
     }
 
     pub(super) fn preview(&self) -> String {
+        let coin = &self.coin;
         let mut text = String::new();
         let mut line = |name: &str, value: String| {
             let _ = writeln!(text, "{name:<24}{value}");
@@ -108,30 +112,30 @@ impl Plan {
         };
         line(changed, self.new.len().to_string());
         line(unchanged, self.unchanged.to_string());
-        line("Total", format!("{} XEL", xel(self.new_atomic())));
+        line("Total", coin.amount(self.new_atomic()));
         if let Some(largest) = self.new.iter().max_by_key(|it| it.amount_atomic) {
-            let (amount, address) = (xel(largest.amount_atomic), largest.address.as_str());
-            line("Largest", format!("{amount} XEL, {address}"));
+            let (amount, address) = (coin.amount(largest.amount_atomic), largest.address.as_str());
+            line("Largest", format!("{amount}, {address}"));
         }
         if !self.is_undo {
             let thresholds = self.new.iter().map(|it| u128::from(it.threshold_atomic));
             let (higher, lower): (Vec<_>, Vec<_>) = thresholds
                 .filter(|threshold| *threshold > 0)
                 .partition(|threshold| *threshold > self.pool_threshold_atomic);
-            let (higher, lower, pool) =
-                (higher.len(), lower.len(), xel(self.pool_threshold_atomic));
-            let value = format!("{higher} above the pool's {pool} XEL; {lower} use the pool's");
+            let (higher, lower, pool) = (
+                higher.len(),
+                lower.len(),
+                coin.amount(self.pool_threshold_atomic),
+            );
+            let value = format!("{higher} above the pool's {pool}; {lower} use the pool's");
             line("Payout thresholds", value);
         }
         if let Some(surplus_atomic) = self.surplus_atomic {
-            line(
-                "Unassigned in wallet",
-                format!("{} XEL", xel(surplus_atomic)),
-            );
+            line("Unassigned in wallet", coin.amount(surplus_atomic));
         }
         if !self.suspects.is_empty() {
-            let (amount, suspects) = (xel(self.suspect_atomic), listed(&self.suspects));
-            line("Possibly already paid", format!("{amount} XEL{suspects}"));
+            let (amount, suspects) = (coin.amount(self.suspect_atomic), listed(&self.suspects));
+            line("Possibly already paid", format!("{amount}{suspects}"));
         }
         text
     }
@@ -154,8 +158,8 @@ impl Plan {
         let missing_atomic = self.new_atomic().saturating_sub(available_atomic);
         ensure!(
             missing_atomic == 0,
-            "the wallet does not cover the balances; send it another {} XEL first",
-            xel(missing_atomic)
+            "the wallet does not cover the balances; send it another {} first",
+            self.coin.amount(missing_atomic)
         );
         Ok(())
     }
@@ -163,21 +167,22 @@ impl Plan {
 
 /// Other pools reduce a balance only after the wallet has responded, so a lost response leaves a paid
 /// balance in their database.
-fn evidence_of_payment(balance: &Balance, sent: &PastRecipient) -> Option<String> {
+fn evidence_of_payment(balance: &Balance, sent: &PastRecipient, coin: &PoolCoin) -> Option<String> {
     let (amount_atomic, last_atomic) = (u128::from(balance.amount_atomic), sent.last_atomic.0);
     if amount_atomic == 0 {
         return None;
     }
-    let last = format!("{} XEL in {}", xel(last_atomic), sent.last_tx_hash);
+    let last = format!("{} in {}", coin.amount(last_atomic), sent.last_tx_hash);
     if let Some(paid_atomic) = balance.paid_atomic
         && sent.total_atomic.0 > u128::from(paid_atomic)
     {
-        let (total, paid) = (xel(sent.total_atomic), xel(paid_atomic));
+        let (total, paid) = (coin.amount(sent.total_atomic), coin.amount(paid_atomic));
         return Some(format!(
-            "the wallet sent {total} XEL but only {paid} XEL is recorded as paid; last {last}"
+            "the wallet sent {total} but only {paid} is recorded as paid; last {last}"
         ));
     }
-    let fee_atomic = (amount_atomic / FEE_DIVISOR).max(FEE_ATOMIC);
+    let flat_fee_atomic = u128::from(coin.currency.one_atomic() / FEES_PER_COIN);
+    let fee_atomic = (amount_atomic / FEE_DIVISOR).max(flat_fee_atomic);
     let is_match = (last_atomic..=last_atomic + fee_atomic).contains(&amount_atomic);
     is_match.then(|| format!("the wallet last sent {last}"))
 }
@@ -192,7 +197,8 @@ mod tests {
     fn a_balance_is_suspect_when_it_matches_the_last_transfer_or_payments_are_unrecorded() {
         let is_suspect = |amount_atomic: u64, paid_atomic, total: u64, last: u64| {
             let balance = Balance {
-                address: Address::parse(MINER, Network::Devnet).unwrap(),
+                address: MINER.into(),
+                recipient: Recipient::plain(MINER),
                 amount_atomic,
                 threshold_atomic: 0,
                 paid_atomic,
@@ -204,7 +210,7 @@ mod tests {
                 last_atomic: last.into(),
                 last_tx_hash: "ab".into(),
             };
-            evidence_of_payment(&balance, &sent).is_some()
+            evidence_of_payment(&balance, &sent, &PoolCoin::default()).is_some()
         };
         let coin = 100_000_000;
         assert!(is_suspect(coin, None, coin, coin));

@@ -5,8 +5,9 @@ use std::fmt::Write;
 
 use anyhow::{anyhow, ensure};
 use raftpool_api::typed::without_blanks;
-use raftpool_chain::{Address, Network};
-use raftpool_ledger::invariant::MAX_SUPPLY_ATOMIC;
+
+use super::target::Target;
+use crate::coins::Recipient;
 
 /// Most rows that one message lists.
 pub(super) const LISTED_MAX: usize = 50;
@@ -29,7 +30,9 @@ pub(super) struct Row {
 /// A valid row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Balance {
-    pub(super) address: Address,
+    /// In the ledger's spelling.
+    pub(super) address: String,
+    pub(super) recipient: Recipient,
     pub(super) amount_atomic: u64,
     pub(super) threshold_atomic: u64,
     pub(super) paid_atomic: Option<u64>,
@@ -41,8 +44,7 @@ pub(super) struct Balance {
 /// Lists the invalid rows.
 pub(super) fn validate(
     rows: Vec<Row>,
-    pool: &Address,
-    network: Network,
+    target: &Target,
     excluded: &[String],
 ) -> anyhow::Result<Vec<Balance>> {
     let spelling = |text: &str| without_blanks(text).to_ascii_lowercase();
@@ -59,19 +61,14 @@ pub(super) fn validate(
         if row.amount_atomic == 0 && row.threshold_atomic == 0 && row.problem.is_none() {
             continue;
         }
-        let checked = check(&row, &text, pool, network).and_then(|address| {
-            match seen.insert(text, row.line).flatten() {
+        let checked = check(&row, target).and_then(|balance| {
+            match seen.insert(balance.address.clone(), row.line).flatten() {
                 Some(first) => Err(format!("the address is also on line {first}; keep one row")),
-                None => Ok(address),
+                None => Ok(balance),
             }
         });
         match (checked, row.line) {
-            (Ok(address), _) => balances.push(Balance {
-                address,
-                amount_atomic: row.amount_atomic,
-                threshold_atomic: row.threshold_atomic,
-                paid_atomic: row.paid_atomic,
-            }),
+            (Ok(balance), _) => balances.push(balance),
             (Err(problem), Some(line)) => problems.push(format!("line {line}: {problem}")),
             (Err(problem), None) => problems.push(format!(
                 "{}: {problem}; leave it out with --exclude",
@@ -89,19 +86,29 @@ pub(super) fn validate(
     Ok(balances)
 }
 
-fn check(row: &Row, text: &str, pool: &Address, network: Network) -> Result<Address, String> {
-    let address = Address::parse_payee(text, network);
+fn check(row: &Row, target: &Target) -> Result<Balance, String> {
+    let address = target.canonical(&row.address);
     let address = address.map_err(|error| format!("invalid address: {error}"))?;
     if let Some(problem) = &row.problem {
         return Err(problem.clone());
     }
-    if address.public_key() == pool.public_key() {
+    let recipient = target.recipient(&address);
+    if target.is_pool(&recipient) {
         return Err("the pool cannot pay its own wallet".to_owned());
     }
-    if row.amount_atomic.max(row.threshold_atomic) > MAX_SUPPLY_ATOMIC {
-        return Err("the amount exceeds the coin's supply; amounts must be in XEL".to_owned());
+    if row.amount_atomic.max(row.threshold_atomic) > target.supply_max_atomic() {
+        return Err(format!(
+            "the amount exceeds the coin's supply; amounts must be in {}",
+            target.symbol()
+        ));
     }
-    Ok(address)
+    Ok(Balance {
+        address,
+        recipient,
+        amount_atomic: row.amount_atomic,
+        threshold_atomic: row.threshold_atomic,
+        paid_atomic: row.paid_atomic,
+    })
 }
 
 /// The first items, each on an indented line of its own.

@@ -3,6 +3,7 @@
 use anyhow::{Context, bail, ensure};
 use csv::StringRecord;
 use raftpool_api::typed::trimmed;
+use raftpool_ledger::coin::Currency;
 
 use super::coins::Coins;
 use super::rows::Row;
@@ -17,6 +18,9 @@ const AMOUNT: &[&str] = &["amount", "balance"];
 const THRESHOLD: &[&str] = &["threshold", "paymentthreshold", "payoutthreshold"];
 const PAID: &[&str] = &["paid", "totalpaid"];
 
+/// Whether a word is an address of the coin.
+type IsAddress<'a> = &'a dyn Fn(&str) -> bool;
+
 /// Positions of the columns.
 struct Header {
     address: usize,
@@ -29,7 +33,11 @@ struct Header {
 
 /// # Errors
 /// When the file has no header. Problems of single rows are in the rows.
-pub(super) fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
+pub(super) fn read(
+    bytes: &[u8],
+    currency: Currency,
+    is_address: IsAddress<'_>,
+) -> anyhow::Result<Vec<Row>> {
     ensure!(
         !bytes.starts_with(b"PK\x03\x04") && !bytes.starts_with(b"\xd0\xcf\x11\xe0"),
         "it is a workbook or an archive; save it as CSV"
@@ -38,19 +46,21 @@ pub(super) fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
     for separator in SEPARATORS {
         let mut records = records(&text, separator);
         let mut titles = records.by_ref().take(TITLE_ROWS_MAX + 1);
-        let Some(header) = titles.find_map(|(_, record)| Header::of(&record).transpose()) else {
+        let header = titles.find_map(|(_, record)| Header::of(&record, currency).transpose());
+        let Some(header) = header else {
             continue;
         };
         let (header, records) = (header?, records.collect::<Vec<_>>());
         let amounts = [Some(header.amount), header.threshold, header.paid];
-        let coins = Coins::of(records.iter().flat_map(|(_, record)| {
+        let cells = records.iter().flat_map(|(_, record)| {
             let columns = amounts.into_iter().flatten();
             columns.filter_map(|column| record.get(column))
-        }));
+        });
+        let coins = Coins::of(cells, currency);
         let rows = records.iter();
-        return Ok(Vec::from_iter(
-            rows.map(|(line, record)| header.row(*line, record, &coins)),
-        ));
+        return Ok(Vec::from_iter(rows.map(|(line, record)| {
+            header.row(*line, record, &coins, is_address)
+        })));
     }
     bail!(
         "it is neither xelis-pool's pool.db nor a CSV file with a header row that names the columns \
@@ -98,8 +108,11 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
 
 impl Header {
     /// None if the record is not the header.
-    fn of(record: &StringRecord) -> anyhow::Result<Option<Self>> {
-        let names: Vec<_> = record.iter().map(column_name).collect();
+    fn of(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
+        let names: Vec<_> = record
+            .iter()
+            .map(|cell| column_name(cell, currency))
+            .collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
         if !has(ADDRESS) || !has(AMOUNT) {
             return Ok(None);
@@ -126,7 +139,13 @@ impl Header {
         }))
     }
 
-    fn row(&self, line: u64, record: &StringRecord, coins: &Coins) -> Row {
+    fn row(
+        &self,
+        line: u64,
+        record: &StringRecord,
+        coins: &Coins,
+        is_address: IsAddress<'_>,
+    ) -> Row {
         let cell = |column: Option<usize>| column.and_then(|it| record.get(it)).unwrap_or_default();
         let mut row = Row {
             line: Some(line),
@@ -134,7 +153,7 @@ impl Header {
             ..Row::default()
         };
         let mut fill = || {
-            self.check_shape(record)?;
+            self.check_shape(record, is_address)?;
             let read = |name, column| {
                 coins
                     .read(cell(column))
@@ -153,31 +172,41 @@ impl Header {
     }
 
     /// Rejects what would otherwise lose part of an amount, or whole rows, without a word.
-    fn check_shape(&self, record: &StringRecord) -> Result<(), String> {
+    fn check_shape(&self, record: &StringRecord, is_address: IsAddress<'_>) -> Result<(), String> {
         let mut extra = record.iter().skip(self.width);
         if extra.any(|cell| !trimmed(cell).is_empty()) {
             let problem = "the row has more cells than the header; quote amounts that have a comma";
             return Err(problem.to_owned());
         }
-        let mut later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
-        let has_address = |line: &str| ["xel:", "xet:"].iter().any(|it| line.contains(it));
-        match later_lines.any(|line| has_address(&line.to_ascii_lowercase())) {
+        let later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != ':';
+        let mut words = later_lines.flat_map(|line| line.split(is_separator));
+        match words.any(is_address) {
             true => Err("a cell includes the following rows; close its quotation mark".to_owned()),
             false => Ok(()),
         }
     }
 }
 
-/// `Amount (XEL)` is `amount`. Any other unit makes it another column.
-fn column_name(cell: &str) -> String {
+/// `Amount (SYMBOL)` with the coin's symbol is `amount`. Any other unit makes it another column.
+fn column_name(cell: &str, currency: Currency) -> String {
     let letters = cell.chars().filter(|c| c.is_alphanumeric());
     let name = letters.collect::<String>().to_lowercase();
-    name.strip_suffix("xel").unwrap_or(&name).to_owned()
+    let symbol = currency.symbol().to_lowercase();
+    name.strip_suffix(symbol.as_str())
+        .unwrap_or(&name)
+        .to_owned()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pool_coin::PoolCoin;
+
+    fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
+        let is_address = |word: &str| word.starts_with("xel:");
+        super::read(bytes, PoolCoin::default().currency, &is_address)
+    }
 
     fn amounts(bytes: &[u8]) -> Vec<(String, u64, u64, Option<String>)> {
         let rows = read(bytes).unwrap().into_iter();
@@ -247,6 +276,7 @@ mod tests {
             (&b"xel:a,1\n"[..], "header row"),
             (b"", "header row"),
             (b"address,amount (atomic)\nxel:a,1", "header row"),
+            (b"address,amount (XMR)\nxel:a,1", "header row"),
             (b"address,amount,balance\n", "columns 2 and 3"),
             (b"PK\x03\x04", "save it as CSV"),
         ] {

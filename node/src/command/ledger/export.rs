@@ -8,10 +8,11 @@ use std::process::ExitCode;
 use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
 use raftpool_api::TableWriter;
+use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, export, miners_accounts};
 use raftpool_api::dto::selection::Selection;
 use raftpool_api::paths::{self, Get};
-use raftpool_chain::{Address, Network};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{account_name, account_of_name};
 use time::format_description::well_known::{Iso8601, Rfc3339};
@@ -19,9 +20,11 @@ use time::{Date, OffsetDateTime};
 
 use super::read_stopped;
 use crate::admin_client::{AdminClient, is_not_running};
+use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
 use crate::files::WholeFile;
 use crate::output::{Output, is_closed};
+use crate::pool_coin::PoolCoin;
 
 /// Of CSV; the last two only in a pool that has ever had incentives.
 const COLUMNS: [&str; 14] = [
@@ -40,6 +43,9 @@ const COLUMNS: [&str; 14] = [
     "day",
     "fee_atomic",
 ];
+
+/// Follow the others for any coin but the default one.
+const COIN_COLUMNS: [&str; 3] = ["coin", "symbol", "decimals"];
 
 /// What to export, and how.
 #[derive(Debug, Args)]
@@ -82,18 +88,22 @@ pub(crate) enum ExportFormat {
     Csv,
 }
 
-pub(super) async fn execute(args: &ExportArgs) -> anyhow::Result<ExitCode> {
-    match write(args).await {
+pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
+    match write(args, option).await {
         // Whoever read it has seen enough.
         Err(_) if args.output.is_none() && is_closed() => Ok(ExitCode::SUCCESS),
         written => written.map(|()| ExitCode::SUCCESS),
     }
 }
 
-async fn write(args: &ExportArgs) -> anyhow::Result<()> {
+async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let selection = selection(args, config.raw.pool.network)?;
+    let client = match client.select(option, Access::Ordinary).await {
+        Err(error) if is_not_running(&error) => client.for_coin(stored_coin(&config, option)?.0),
+        selected => selected?,
+    };
+    let selection = selection(args, &config, client.coin())?;
     let out = match &args.output {
         Some(file) => {
             let places = (file.canonicalize(), args.config.canonicalize());
@@ -117,23 +127,46 @@ async fn write(args: &ExportArgs) -> anyhow::Result<()> {
     match asked {
         Ok(()) => {}
         Err(error) if is_not_running(&error) => {
-            let mut failure = None;
-            read_stopped(&config, |view| {
-                export(view, &selection, &mut |row| match writer.write(&row) {
-                    Ok(()) => ControlFlow::Continue(()),
-                    Err(error) => {
-                        failure = Some(error);
-                        ControlFlow::Break(())
-                    }
-                })
-            })?;
-            if let Some(error) = failure {
-                return Err(error);
-            }
+            let (_, id) = stored_coin(&config, option)?;
+            export_stopped(&config, id, &selection, &mut writer)?;
         }
         Err(error) => return Err(error),
     }
     writer.finish()
+}
+
+/// The selected coin in the ledger of a stopped node.
+fn stored_coin(config: &Config, option: &CoinOption) -> anyhow::Result<(PoolCoin, CoinId)> {
+    if option.is_default(Access::Ordinary) {
+        return Ok((PoolCoin::default(), CoinId::DEFAULT));
+    }
+    let coins = read_stopped(config, |view| view.coins())?;
+    let summaries: Vec<CoinSummary> = coins.iter().cloned().map(CoinSummary::from).collect();
+    let selected = option.select(&PoolCoin::list(&summaries)?, Access::Ordinary)?;
+    let coin = coins.iter().find(|coin| coin.name == selected.name);
+    let id = coin.context("the ledger lacks the coin")?.params.id;
+    Ok((selected, id))
+}
+
+fn export_stopped(
+    config: &Config,
+    coin: CoinId,
+    selection: &Selection,
+    writer: &mut RowWriter,
+) -> anyhow::Result<()> {
+    let mut written = Ok(());
+    read_stopped(config, |view| {
+        view.in_coin(coin, |view| {
+            export(view, selection, &mut |row| {
+                written = writer.write(&row);
+                match written.is_ok() {
+                    true => ControlFlow::Continue(()),
+                    false => ControlFlow::Break(()),
+                }
+            })
+        })
+    })?;
+    written
 }
 
 /// Where an export goes.
@@ -167,15 +200,17 @@ impl Write for Out {
     }
 }
 
-fn selection(args: &ExportArgs, network: Network) -> anyhow::Result<Selection> {
-    let miner = args.miner.as_deref();
-    let miner = miner
-        .map(|text| Address::parse_payee(text, network))
-        .transpose();
-    let miner = miner.context("invalid --miner")?;
+fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Result<Selection> {
+    let canonical = |text: &str| -> anyhow::Result<String> {
+        let coin = config.coin(Some(&coin.name))?;
+        let addresses = coin.kind.addresses(&coin.sections.pool.network);
+        let address = addresses.and_then(|addresses| addresses.canonical(text));
+        address.map_err(anyhow::Error::msg)
+    };
+    let miner = args.miner.as_deref().map(canonical).transpose();
     Ok(Selection {
         account: args.account,
-        miner: miner.map(|address| address.as_str().to_owned()),
+        miner: miner.context("invalid --miner")?,
         block_number: args.block,
         payout_id: args.payout,
         since_ms: args.since,
@@ -216,6 +251,8 @@ struct Of {
     payout: String,
     day: String,
     columns: usize,
+    /// The cells of [`COIN_COLUMNS`], if the table has them.
+    coin: Vec<String>,
 }
 
 enum RowWriter {
@@ -254,9 +291,13 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
     let number =
         |number: &Option<u64>| number.map_or_else(String::new, |number| number.to_string());
     match row {
-        ExportRow::Head { format, .. } => {
+        ExportRow::Head { format, coin, .. } => {
+            if let Some(coin) = coin.clone() {
+                of.coin = vec![coin.name, coin.symbol, coin.decimals.to_string()];
+            }
             of.columns = COLUMNS.len() - if *format == EXPORT_FORMAT { 2 } else { 0 };
             let names = COLUMNS.into_iter().take(of.columns);
+            let names = names.chain(COIN_COLUMNS.into_iter().take(of.coin.len()));
             csv.write_record(names).context("cannot write the export")
         }
         ExportRow::Entry {
@@ -277,7 +318,7 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
                 block: number(block_number),
                 payout: number(payout_id),
                 day: number(day),
-                columns: of.columns,
+                ..std::mem::take(of)
             };
             // The lines of the miners have the rest.
             let of_pool = |account: &str| !miners_accounts().contains(&account);
@@ -340,7 +381,8 @@ fn write_amounts(
             &index, line.kind, &time_ms, &of.author, &of.reason, &of.block, &of.payout, line.miner,
             account, amount, &shares, line.score, &of.day, &line.fee,
         ];
-        csv.write_record(cells.into_iter().take(of.columns))
+        let cells = cells.into_iter().take(of.columns);
+        csv.write_record(cells.chain(of.coin.iter().map(String::as_str)))
             .context("cannot write the export")?;
     }
     Ok(())
@@ -374,7 +416,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_table_of_a_pool_with_incentives_has_day_and_fee() {
+    fn a_table_has_further_columns_only_for_incentives_or_another_coin() {
         const EXPORT: &str = r#"{"row":"head","format":FORMAT,"network":"","pool_address":"","index":9,"digest":""}
 {"row":"entry","index":2,"kind":"k","time_ms":1,"author":"","reason":"","day":7,"amounts":{"bonus":"-9"}}
 {"row":"line","index":2,"kind":"k","miner":"a","amounts":{"mature":"9"},"shares":0,"fee_atomic":"3"}"#;
@@ -382,11 +424,19 @@ mod tests {
         for (format, ends) in [
             ("1", ["shares,score", "bonus,-9,,", "mature,9,,"]),
             (
+                r#"1,"coin":{"name":"monero","symbol":"XMR","decimals":12}"#,
+                [
+                    "score,coin,symbol,decimals",
+                    "-9,,,monero,XMR,12",
+                    "mature,9,,,monero,XMR,12",
+                ],
+            ),
+            (
                 "2",
                 ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"],
             ),
         ] {
-            let file = directory.path().join(format);
+            let file = directory.path().join("table.csv");
             let out = Out::File(WholeFile::replacing(&file).unwrap());
             let mut writer = RowWriter::new(ExportFormat::Csv, out);
             for line in EXPORT.replace("FORMAT", format).lines() {

@@ -13,7 +13,8 @@ use raftpool_api::dto::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_INCENTIVES, ExportRow, miners_accounts,
 };
 
-use crate::amount::signed_xel;
+use crate::pool_coin::PoolCoin;
+use crate::words::plain;
 use incentives::Recount;
 
 pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
@@ -69,6 +70,7 @@ type Sums = BTreeMap<String, i128>;
 #[derive(Default)]
 struct Replay {
     has_head: bool,
+    coin: PoolCoin,
     entries: u64,
     lines: u64,
     accounts: Sums,
@@ -87,6 +89,7 @@ impl Replay {
                 format,
                 index,
                 is_selection,
+                coin,
                 ..
             } => {
                 ensure!(
@@ -100,7 +103,12 @@ impl Replay {
                      {EXPORT_FORMAT_INCENTIVES}"
                 );
                 self.has_head = true;
-                println!("ledger at log index {index}");
+                self.coin = PoolCoin::of_export(coin.as_ref())?;
+                self.incentives.coin = self.coin.clone();
+                match self.coin.is_default {
+                    true => println!("ledger at log index {index}"),
+                    false => println!("ledger of {} at log index {index}", plain(&self.coin.name)),
+                }
             }
             ExportRow::Entry {
                 index,
@@ -112,10 +120,9 @@ impl Replay {
                 let amounts = read(&amounts)?;
                 let sum: i128 = amounts.values().sum();
                 if sum != 0 {
-                    let sum = signed_xel(sum);
-                    self.problems.push(format!(
-                        "entry {index} ({kind}) is out of balance by {sum} XEL"
-                    ));
+                    let sum = self.coin.signed_amount(sum);
+                    self.problems
+                        .push(format!("entry {index} ({kind}) is out of balance by {sum}"));
                 }
                 add(&mut self.accounts, amounts);
             }
@@ -144,24 +151,24 @@ impl Replay {
             bail!("incomplete export: the closing balances are missing");
         };
         println!("{} entries, {} miner lines", self.entries, self.lines);
-        compare(&mut self.problems, "the pool", &held, &self.accounts);
+        let coin = &self.coin;
+        compare(&mut self.problems, coin, "the pool", &held, &self.accounts);
         let mut of_miners = Sums::new();
         for (miner, sums) in &self.miners {
             add(&mut of_miners, sums.clone());
             let held = self.held_by_miners.remove(miner).unwrap_or_default();
-            compare(&mut self.problems, miner, &held, sums);
+            compare(&mut self.problems, coin, miner, &held, sums);
         }
         for (miner, held) in &self.held_by_miners {
-            compare(&mut self.problems, miner, held, &Sums::new());
+            compare(&mut self.problems, coin, miner, held, &Sums::new());
         }
         for account in miners_accounts() {
             let of = |sums: &Sums| sums.get(account).copied().unwrap_or_default();
             let (of_pool, of_all) = (of(&self.accounts), of(&of_miners));
             if of_pool != of_all {
-                let (of_pool, of_all) = (signed_xel(of_pool), signed_xel(of_all));
+                let (of_pool, of_all) = (coin.signed_amount(of_pool), coin.signed_amount(of_all));
                 self.problems.push(format!(
-                    "{account} changed by {of_pool} XEL, but the miners' lines add up to {of_all} \
-                     XEL"
+                    "{account} changed by {of_pool}, but the miners' lines add up to {of_all}"
                 ));
             }
         }
@@ -170,15 +177,15 @@ impl Replay {
     }
 }
 
-fn compare(problems: &mut Vec<String>, whose: &str, held: &Sums, sums: &Sums) {
+fn compare(problems: &mut Vec<String>, coin: &PoolCoin, whose: &str, held: &Sums, sums: &Sums) {
     let names: std::collections::BTreeSet<_> = held.keys().chain(sums.keys()).collect();
     for name in names {
         let of = |sums: &Sums| sums.get(name).copied().unwrap_or_default();
         let (held, sum) = (of(held), of(sums));
         if held != sum {
-            let (held, sum) = (signed_xel(held), signed_xel(sum));
+            let (held, sum) = (coin.signed_amount(held), coin.signed_amount(sum));
             problems.push(format!(
-                "{whose} has {held} XEL in {name}, but its entries add up to {sum} XEL"
+                "{whose} has {held} in {name}, but its entries add up to {sum}"
             ));
         }
     }
@@ -298,5 +305,13 @@ mod tests {
                 .to_string()
                 .contains("format 3")
         );
+    }
+
+    #[test]
+    fn problems_are_stated_in_the_coin_of_the_export() {
+        let coin = r#""digest":"","coin":{"name":"monero","symbol":"XMR","decimals":12}"#;
+        let export = EXPORT.replacen(r#""digest":"""#, coin, 1);
+        let found = problems(&export.replacen("-100", "-101", 1)).unwrap();
+        assert!(found[0].ends_with("by -0.000000000001 XMR"), "{found:?}");
     }
 }

@@ -7,7 +7,8 @@ use raftpool_api::dto::admin::MoveRequest;
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::{atomic, xel};
+use crate::amount::TypedAmount;
+use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
 /// The account of miners' balances.
@@ -22,12 +23,12 @@ pub(crate) struct AdjustArgs {
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Amount to add, in atomic units or with a unit, such as "2.5 XEL"
-    #[arg(long, value_name = "AMOUNT", value_parser = atomic, group = "amount")]
-    credit: Option<u64>,
+    /// Amount to add, in atomic units or with the coin's symbol, such as "2.5 XEL"
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, group = "amount")]
+    credit: Option<TypedAmount>,
     /// Amount to subtract
-    #[arg(long, value_name = "AMOUNT", value_parser = atomic, group = "amount")]
-    debit: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, group = "amount")]
+    debit: Option<TypedAmount>,
     /// Pool account that funds or receives the amount, as for `raftpool pool move`
     #[arg(long, value_name = "ACCOUNT", default_value = "fees_pplns")]
     account: String,
@@ -40,13 +41,16 @@ pub(crate) struct AdjustArgs {
     force: bool,
 }
 
-pub(super) async fn execute(args: &AdjustArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
     let (from, to, verb) = match args.credit {
         Some(_) => (args.account.as_str(), BALANCE, "credited to"),
         None => (BALANCE, args.account.as_str(), "debited from"),
     };
-    let amount_atomic = args.credit.or(args.debit).unwrap_or(0);
+    let amount = args.credit.as_ref().or(args.debit.as_ref());
+    let amount_atomic = amount.map_or(Ok(0), |amount| amount.atomic(coin.currency))?;
     let request = MoveRequest {
         author: user_name(),
         reason: args.reason.clone(),
@@ -57,7 +61,7 @@ pub(super) async fn execute(args: &AdjustArgs) -> anyhow::Result<()> {
         is_forced: args.force,
     };
     let index = client.post(paths::MOVE_FUNDS, &request).await?.index;
-    let amount = xel(amount_atomic);
-    println!("{amount} XEL {verb} {} at log index {index}", args.address);
+    let amount = coin.amount(amount_atomic);
+    println!("{amount} {verb} {} at log index {index}", args.address);
     Ok(())
 }

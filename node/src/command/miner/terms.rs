@@ -9,8 +9,10 @@ use raftpool_api::dto::rules::{MinerTerms, PreferencesRequest};
 use raftpool_api::{At, paths};
 
 use crate::admin_client::{AdminClient, part_of_path};
-use crate::amount::xel;
+use crate::amount::TypedAmount;
 use crate::arguments::{OutputFormat, reason};
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::{now_ms, user_name};
 use crate::words::{ago, plain};
 
@@ -35,9 +37,9 @@ pub(crate) struct SetMinerArgs {
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Payout threshold in atomic units (1 XEL is 100000000); 0 uses the pool's threshold
-    #[arg(long, value_name = "AMOUNT")]
-    threshold_atomic: Option<u64>,
+    /// Payout threshold, in atomic units or with the coin's symbol; 0 uses the pool's threshold
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    threshold_atomic: Option<TypedAmount>,
     /// Payout scheme for shares that do not specify one; `default` uses the pool's default scheme
     #[arg(long, value_name = "SCHEME")]
     scheme: Option<String>,
@@ -46,19 +48,25 @@ pub(crate) struct SetMinerArgs {
     reason: Option<String>,
 }
 
-pub(super) async fn show(args: &ShowMinerArgs) -> anyhow::Result<()> {
+pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
     let question = paths::MINER_TERMS.of(&part_of_path(&args.address));
-    let text = |terms: &At<MinerTerms>| miner_terms(&terms.value, now_ms());
+    let text = |terms: &At<MinerTerms>| miner_terms(&terms.value, now_ms(), coin);
     client.show(question, args.output, text).await
 }
 
 /// What is not given stays as it is.
-pub(super) async fn set(args: &SetMinerArgs) -> anyhow::Result<()> {
+pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
     let terms = || client.get(paths::MINER_TERMS.of(&part_of_path(&args.address)));
     let own = terms().await?.value.preferences;
-    let threshold = args.threshold_atomic.map(Decimal::from);
+    let threshold = args.threshold_atomic.as_ref();
+    let threshold = threshold.map(|amount| amount.atomic(coin.currency));
+    let threshold = threshold.transpose()?.map(Decimal::from);
     let request = PreferencesRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "preferences changed"),
@@ -71,32 +79,32 @@ pub(super) async fn set(args: &SetMinerArgs) -> anyhow::Result<()> {
         },
     };
     client.post(paths::SET_PREFERENCES, &request).await?;
-    print!("{}", miner_terms(&terms().await?.value, now_ms()));
+    print!("{}", miner_terms(&terms().await?.value, now_ms(), coin));
     Ok(())
 }
 
 /// What a miner is paid by, for people.
-fn miner_terms(terms: &MinerTerms, now_ms: u64) -> String {
+fn miner_terms(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
     let preferences = &terms.preferences;
     let mut lines = format!(
-        "miner     {}\nbalance   {} XEL, plus {} XEL in flight\n",
+        "miner     {}\nbalance   {}, plus {} in flight\n",
         terms.address,
-        xel(terms.balance_atomic),
-        xel(terms.in_flight_atomic),
+        coin.amount(terms.balance_atomic),
+        coin.amount(terms.in_flight_atomic),
     );
     if terms.debt_atomic.0 > 0 {
-        let debt = xel(terms.debt_atomic);
-        let _ = writeln!(lines, "debt      {debt} XEL, withheld from future earnings");
+        let debt = coin.amount(terms.debt_atomic);
+        let _ = writeln!(lines, "debt      {debt}, withheld from future earnings");
     }
-    let in_force = xel(preferences.threshold_atomic);
+    let in_force = coin.amount(preferences.threshold_atomic);
     let threshold = match preferences.own_threshold_atomic {
-        None => format!("{in_force} XEL (pool default)"),
+        None => format!("{in_force} (pool default)"),
         Some(own) if own == preferences.threshold_atomic => {
-            format!("{in_force} XEL (set for this miner)")
+            format!("{in_force} (set for this miner)")
         }
         Some(own) => format!(
-            "{in_force} XEL (pool default; the miner's setting is {} XEL)",
-            xel(own)
+            "{in_force} (pool default; the miner's setting is {})",
+            coin.amount(own)
         ),
     };
     let _ = writeln!(lines, "threshold {threshold}");
@@ -141,7 +149,7 @@ mod tests {
         });
         let answer = serde_json::from_value(answer).unwrap();
         assert_eq!(
-            miner_terms(&answer, 60_000),
+            miner_terms(&answer, 60_000, &PoolCoin::default()),
             "miner     xel:a\n\
              balance   0.00000007 XEL, plus 0.00000000 XEL in flight\n\
              threshold 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\

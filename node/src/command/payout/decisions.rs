@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use clap::Args;
-use raftpool_api::dto::admin::{PauseRequest, ReleaseRequest};
+use raftpool_api::dto::admin::{PauseRequest, ReleaseRequest, Status};
+use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::rules::{AbandonRequest, DecisionRequest};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
 use crate::arguments::{ChangeArgs, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 use crate::words::counted;
 
@@ -19,7 +20,7 @@ use crate::words::counted;
 pub(crate) struct DecideArgs {
     /// Configuration file of the node
     config: PathBuf,
-    /// Payout ID; defaults to the open payout
+    /// Payout ID; required if several payouts are open
     payout: Option<u64>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
@@ -31,19 +32,20 @@ pub(crate) struct DecideArgs {
 pub(crate) struct AbandonArgs {
     /// Configuration file of the node
     config: PathBuf,
-    /// Payout ID; defaults to the open payout
+    /// Payout ID; required if several payouts are open
     payout: Option<u64>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Abandon the payout at your own risk, even if the node has not confirmed that the nonce is
-    /// used
+    /// Abandon the payout at your own risk, even if the node has not confirmed that it can no
+    /// longer execute
     #[arg(long)]
     force: bool,
 }
 
-pub(super) async fn pause(args: &ChangeArgs) -> anyhow::Result<()> {
+pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let paused = client
         .post(paths::PAUSE, &request(args, "payouts paused"))
         .await?;
@@ -54,8 +56,9 @@ pub(super) async fn pause(args: &ChangeArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn resume(args: &ChangeArgs) -> anyhow::Result<()> {
+pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let resumed = client
         .post(paths::RESUME, &request(args, "payouts resumed"))
         .await?;
@@ -70,11 +73,16 @@ fn request(args: &ChangeArgs, action: &str) -> PauseRequest {
     }
 }
 
-pub(super) async fn release(args: &ChangeArgs) -> anyhow::Result<()> {
+pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
     let status = client.get(paths::STATUS).await?.value;
-    let open = status.open_payout.map(|payout| payout.summary);
-    let open = open.context("no payout is open, so there is nothing to cancel")?;
+    let open = open_payout(&status, args.payout)?;
+    let open = open.with_context(|| match args.payout {
+        Some(id) => format!("payout {id} is not open, so it cannot be cancelled"),
+        None => "no payout is open, so there is nothing to cancel".to_owned(),
+    })?;
     let request = ReleaseRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "payout cancelled"),
@@ -82,9 +90,9 @@ pub(super) async fn release(args: &ChangeArgs) -> anyhow::Result<()> {
     };
     client.post(paths::RELEASE, &request).await?;
     println!(
-        "cancelled payout {} and returned {} XEL to the balances of {}",
+        "cancelled payout {} and returned {} to the balances of {}",
         open.id,
-        xel(open.debit_atomic),
+        coin.amount(open.debit_atomic),
         counted(open.payees, "payee"),
     );
     if status.payouts_paused_reason.is_none() {
@@ -95,8 +103,9 @@ pub(super) async fn release(args: &ChangeArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn approve(args: &DecideArgs) -> anyhow::Result<()> {
+pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let payout_id = payout_of(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
@@ -107,8 +116,8 @@ pub(super) async fn approve(args: &DecideArgs) -> anyhow::Result<()> {
     let status = client.get(paths::STATUS).await;
     let status = status
         .context("your approval was recorded, but it is unknown whether another one is needed")?;
-    let open = status.value.open_payout.map(|payout| payout.summary);
-    match open.is_some_and(|open| open.id == payout_id && open.awaits_approval) {
+    let open = open_payout(&status.value, Some(payout_id))?;
+    match open.is_some_and(|open| open.awaits_approval) {
         true => {
             println!(
                 "recorded your approval; payout {payout_id} is waiting for a second operator's \
@@ -120,8 +129,9 @@ pub(super) async fn approve(args: &DecideArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn reject(args: &DecideArgs) -> anyhow::Result<()> {
+pub(super) async fn reject(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let payout_id = payout_of(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
@@ -138,8 +148,9 @@ pub(super) async fn reject(args: &DecideArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn abandon(args: &AbandonArgs) -> anyhow::Result<()> {
+pub(super) async fn abandon(args: &AbandonArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let payout_id = payout_of(&client, args.payout).await?;
     let request = AbandonRequest {
         author: user_name(),
@@ -153,12 +164,65 @@ pub(super) async fn abandon(args: &AbandonArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The payout that is meant: the one named, or the open one.
+/// The payout that is meant: the one named, or the only open one.
 async fn payout_of(client: &AdminClient, named: Option<u64>) -> anyhow::Result<u64> {
     if let Some(id) = named {
         return Ok(id);
     }
     let status = client.get(paths::STATUS).await?.value;
-    let open = status.open_payout.context("no payout is open")?;
-    Ok(open.summary.id)
+    let open = open_payout(&status, None)?.context("no payout is open")?;
+    Ok(open.id)
+}
+
+/// The open payout with this ID, or without an ID the only open one.
+fn open_payout(status: &Status, id: Option<u64>) -> anyhow::Result<Option<&PayoutSummary>> {
+    // An older node reports only the first.
+    let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
+    let open = status.open_payout.iter().chain(later);
+    let open: Vec<&PayoutSummary> = open.map(|payout| &payout.summary).collect();
+    if id.is_none() && open.len() > 1 {
+        let ids: Vec<String> = open.iter().map(|payout| payout.id.to_string()).collect();
+        bail!(
+            "several payouts are open ({}); specify the ID of one",
+            ids.join(", ")
+        );
+    }
+    let mut open = open.into_iter();
+    Ok(open.find(|payout| id.is_none_or(|id| id == payout.id)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn meant(open: &[u64], id: Option<u64>) -> Result<Option<u64>, String> {
+        let payout = |id: &u64| {
+            json!({
+                "id": id, "status": "reserved", "nonce": 0, "payees": 1, "debit_atomic": "2",
+                "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": true,
+                "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
+                "approvals_needed": 1,
+            })
+        };
+        let open: Vec<Value> = open.iter().map(payout).collect();
+        let status = json!({
+            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
+            "stray_blocks": {"kept": 0, "unacknowledged": 0},
+            "open_payout": open.first(), "open_payouts": open,
+        });
+        let status: Status = serde_json::from_value(status).unwrap();
+        let found = open_payout(&status, id).map_err(|error| error.to_string())?;
+        Ok(found.map(|payout| payout.id))
+    }
+
+    #[test]
+    fn a_decision_never_picks_one_of_several_open_payouts() {
+        assert_eq!(meant(&[], None), Ok(None));
+        assert_eq!(meant(&[3], None), Ok(Some(3)));
+        assert_eq!(meant(&[3, 4], Some(4)), Ok(Some(4)));
+        assert_eq!(meant(&[3, 4], Some(5)), Ok(None));
+        assert!(meant(&[3, 4], None).unwrap_err().contains("(3, 4)"));
+    }
 }

@@ -8,8 +8,9 @@ use raftpool_api::dto::rules::{History, HistoryEntry};
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::{xel, xel_if_known};
 use crate::arguments::OutputFormat;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
 use crate::words::{ago, counted, plain};
 
@@ -32,8 +33,10 @@ pub(crate) struct HistoryArgs {
     output: OutputFormat,
 }
 
-pub(super) async fn execute(args: &HistoryArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &HistoryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
     let mut question = paths::PAYOUTS.with("limit", args.limit);
     if let Some(before) = args.before {
         question = question.with("before", before);
@@ -41,12 +44,12 @@ pub(super) async fn execute(args: &HistoryArgs) -> anyhow::Result<()> {
     if args.payees {
         question = question.with("payees", 1);
     }
-    let text = |answer: &At<History>| history(&answer.value, now_ms());
+    let text = |answer: &At<History>| history(&answer.value, now_ms(), coin);
     client.show(question, args.output, text).await
 }
 
 /// The payouts for people.
-fn history(answer: &History, now_ms: u64) -> String {
+fn history(answer: &History, now_ms: u64, coin: &PoolCoin) -> String {
     let mut lines = String::new();
     if answer.payouts.items.is_empty() {
         lines += "no payouts\n";
@@ -56,22 +59,20 @@ fn history(answer: &History, now_ms: u64) -> String {
         // Writing to a string cannot fail.
         let _ = writeln!(
             lines,
-            "payout {}, {}, nonce {}, {}, {} XEL, reserved {}",
-            summary.id,
-            summary.status,
-            summary.nonce,
+            "{}, {}, {}, reserved {}",
+            super::headline(summary, coin),
             counted(summary.payees, "payee"),
-            xel(summary.transfer_atomic),
+            coin.amount(summary.transfer_atomic),
             ago(summary.reserved_at_ms, now_ms),
         );
-        lines += &details(payout);
+        lines += &details(payout, coin);
         for payee in payout.transfers.iter().flatten() {
             let _ = writeln!(
                 lines,
-                "  to {}: {} XEL ({} XEL debited)",
+                "  to {}: {} ({} debited)",
                 payee.address,
-                xel(payee.transfer_atomic),
-                xel(payee.debit_atomic),
+                coin.amount(payee.transfer_atomic),
+                coin.amount(payee.debit_atomic),
             );
         }
     }
@@ -81,7 +82,7 @@ fn history(answer: &History, now_ms: u64) -> String {
     lines
 }
 
-fn details(payout: &HistoryEntry) -> String {
+fn details(payout: &HistoryEntry, coin: &PoolCoin) -> String {
     let mut lines = String::new();
     let summary = &payout.summary;
     if let Some(tx_hash) = summary.tx_hash {
@@ -89,8 +90,9 @@ fn details(payout: &HistoryEntry) -> String {
             Some(count) => counted(count, "stable confirmation"),
             None => "confirmations unknown, no daemon is responding".into(),
         };
-        let fee = xel_if_known(summary.fee_atomic);
-        let _ = writeln!(lines, "  {tx_hash}, fee {fee} XEL, {depth}");
+        let fee = summary.fee_atomic.map(|fee| coin.amount(fee));
+        let fee = fee.unwrap_or_else(|| coin.unknown_amount());
+        let _ = writeln!(lines, "  {tx_hash}, fee {fee}, {depth}");
     }
     if let Some(author) = &payout.approved_by {
         let _ = writeln!(lines, "  approved by {}", plain(author));
@@ -134,7 +136,7 @@ mod tests {
             "pool_fee_budget_atomic": "0", "transfers": null,
         }]);
         assert_eq!(
-            history(&payouts(&items, Some(1)), 1_000_000),
+            history(&payouts(&items, Some(1)), 1_000_000, &PoolCoin::default()),
             format!(
                 "payout 2, confirmed, nonce 7, 1 payee, 1.50000000 XEL, reserved 10 minutes ago\n\
                  \x20 {hash}, fee 0.00000800 XEL, 12 stable confirmations\n\
@@ -145,6 +147,9 @@ mod tests {
                  for older payouts, use --before 1\n"
             )
         );
-        assert_eq!(history(&payouts(&json!([]), None), 0), "no payouts\n");
+        assert_eq!(
+            history(&payouts(&json!([]), None), 0, &PoolCoin::default()),
+            "no payouts\n"
+        );
     }
 }

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::system::{now_ms, user_name};
 use crate::words::{ago, plain};
 
@@ -25,8 +26,13 @@ pub(crate) struct HoldArgs {
     reason: Option<String>,
 }
 
-pub(super) async fn hold(args: &HoldArgs, is_held: bool) -> anyhow::Result<()> {
+pub(super) async fn hold(
+    args: &HoldArgs,
+    is_held: bool,
+    option: &CoinOption,
+) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let action = if is_held {
         "hold placed"
     } else {
@@ -49,8 +55,9 @@ pub(super) async fn hold(args: &HoldArgs, is_held: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn show(args: &LookArgs) -> anyhow::Result<()> {
+pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let mut answer = client.get(paths::HOLDS).await?;
     let mut all = std::mem::take(&mut answer.value.holds.items);
     while let Some(after) = &answer.value.holds.next_after {

@@ -5,12 +5,13 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
-use raftpool_api::dto::admin::PauseRequest;
-use raftpool_api::dto::reconcile::Reconciliation;
+use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, StatedTransfer};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
+use crate::amount::TypedAmount;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 use crate::words::plain;
 
@@ -28,12 +29,53 @@ pub(crate) struct ReconcileArgs {
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
+    /// One transfer of a transaction with unknown payees; repeat for each payee
+    #[arg(long, value_name = "HASH:ADDRESS:AMOUNT", requires = "apply", value_parser = transfer)]
+    paid: Vec<TypedTransfer>,
+    /// Record a transaction with unknown payees without charging any miner
+    #[arg(long, value_name = "HASH", requires = "apply")]
+    write_off: Vec<String>,
 }
 
-pub(super) async fn execute(args: &ReconcileArgs) -> anyhow::Result<ExitCode> {
+/// A value of `--paid`.
+#[derive(Debug, Clone)]
+struct TypedTransfer {
+    tx_hash: String,
+    address: String,
+    amount: TypedAmount,
+}
+
+impl TypedTransfer {
+    fn stated(&self, coin: &PoolCoin) -> anyhow::Result<StatedTransfer> {
+        Ok(StatedTransfer {
+            tx_hash: self.tx_hash.clone(),
+            address: self.address.clone(),
+            amount_atomic: self.amount.atomic(coin.currency)?.into(),
+        })
+    }
+}
+
+fn transfer(text: &str) -> Result<TypedTransfer, String> {
+    let expected = "expected HASH:ADDRESS:AMOUNT";
+    let (tx_hash, rest) = text.split_once(':').ok_or(expected)?;
+    let (address, amount) = rest.rsplit_once(':').ok_or(expected)?;
+    Ok(TypedTransfer {
+        tx_hash: tx_hash.to_owned(),
+        address: address.trim().to_owned(),
+        amount: TypedAmount::parse(amount).map_err(|error| error.to_string())?,
+    })
+}
+
+pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let client = AdminClient::of(&args.config)?;
+    let client = client
+        .select(option, Access::financial_if(args.apply))
+        .await?;
+    let coin = client.coin();
+    let paid = args.paid.iter().map(|transfer| transfer.stated(coin));
+    let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
     let found = client.get(paths::RECONCILIATION).await?.value;
-    print_finding(&found);
+    print_finding(&found, coin);
     if !found.problems.is_empty() {
         println!(
             "nothing was changed; run the command again when reconciliation is no longer blocked"
@@ -57,43 +99,61 @@ pub(super) async fn execute(args: &ReconcileArgs) -> anyhow::Result<ExitCode> {
         bail!("--apply requires --reason");
     };
     let author = user_name();
-    let request = PauseRequest { author, reason };
+    let request = ReconcileRequest {
+        author,
+        reason,
+        paid,
+        write_off: args.write_off.clone(),
+    };
     let changed = client.post(paths::RECONCILE, &request).await?;
     println!(
-        "reconciled the ledger at log index {}; run `raftpool payout resume` to resume payouts",
-        changed.index
+        "reconciled the ledger at log index {}; run {} to resume payouts",
+        changed.index,
+        coin.command("payout resume")
     );
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_finding(found: &Reconciliation) {
+fn print_finding(found: &Reconciliation, coin: &PoolCoin) {
+    if coin.shows_nonces() {
+        println!(
+            "next nonce: {} in the ledger, {} in stable blocks, {} at the chain tip",
+            found.books_nonce, found.stable_nonce, found.top_nonce
+        );
+    }
     println!(
-        "next nonce: {} in the ledger, {} in stable blocks, {} at the chain tip",
-        found.books_nonce, found.stable_nonce, found.top_nonce
-    );
-    println!(
-        "the wallet holds {} XEL, the ledger owes {} XEL",
-        xel(found.wallet_atomic),
-        xel(found.owed_atomic)
+        "the wallet holds {}, the ledger owes {}",
+        coin.amount(found.wallet_atomic),
+        coin.amount(found.owed_atomic)
     );
     if found.spends.is_empty() {
         println!("no executed transaction is missing from the ledger");
     }
     for spend in &found.spends {
+        let nonce = match coin.shows_nonces() {
+            true => format!(" with nonce {}", spend.nonce),
+            false => String::new(),
+        };
         println!(
-            "not in the ledger: {} with nonce {}, at topoheight {}, fee {} XEL",
+            "not in the ledger: {}{nonce}, at {} {}, fee {}",
             spend.tx_hash,
-            spend.nonce,
+            coin.height_name(),
             spend.topoheight,
-            xel(spend.fee_atomic)
+            coin.amount(spend.fee_atomic)
         );
+        if let Some(sent) = &spend.unexplained_atomic {
+            println!(
+                "  {} to unknown payees: use --paid or --write-off",
+                coin.amount(sent.0)
+            );
+        }
         for payee in &spend.payees {
             let balance = match payee.balance_atomic {
                 None => "address not in the ledger".to_owned(),
-                Some(balance) => format!("balance {} XEL", xel(balance)),
+                Some(balance) => format!("balance {}", coin.amount(balance)),
             };
-            let amount = xel(payee.amount_atomic);
-            println!("  {amount} XEL to {} ({balance})", payee.address);
+            let amount = coin.amount(payee.amount_atomic);
+            println!("  {amount} to {} ({balance})", payee.address);
         }
     }
     for unbooked in &found.unbooked {

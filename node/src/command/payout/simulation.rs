@@ -8,24 +8,27 @@ use raftpool_api::dto::rules::{LeftOut, Simulation};
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
 use crate::arguments::LookArgs;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::words::{counted, plain};
 
-pub(super) async fn execute(args: &LookArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let text = |answer: &At<Simulation>| simulation(&answer.value);
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
+    let text = |answer: &At<Simulation>| simulation(&answer.value, coin);
     client.show(paths::SIMULATION, args.output, text).await
 }
 
 /// What a payout run would do now, for people.
-fn simulation(answer: &Simulation) -> String {
+fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
     let mut lines = match answer.payees.len() {
         0 => "no miner would be paid\n".to_owned(),
         count => format!(
-            "{} would be paid, with {} XEL debited in total\n",
+            "{} would be paid, with {} debited in total\n",
             counted(count, "payee"),
-            xel(answer.debit_atomic)
+            coin.amount(answer.debit_atomic)
         ),
     };
     for obstacle in &answer.obstacles {
@@ -39,26 +42,26 @@ fn simulation(answer: &Simulation) -> String {
     if budget != Decimal(0) {
         let _ = writeln!(
             lines,
-            "the pool would set {} XEL aside for the network fee",
-            xel(budget)
+            "the pool would set {} aside for the network fee",
+            coin.amount(budget)
         );
     }
     for payee in &answer.payees {
         let _ = writeln!(
             lines,
-            "  pay {}: {} XEL ({} XEL debited)",
+            "  pay {}: {} ({} debited)",
             payee.address,
-            xel(payee.transfer_atomic),
-            xel(payee.debit_atomic),
+            coin.amount(payee.transfer_atomic),
+            coin.amount(payee.debit_atomic),
         );
     }
     for left in &answer.left_out {
-        let balance = xel(left.balance_atomic);
+        let balance = coin.amount(left.balance_atomic);
         let _ = writeln!(
             lines,
-            "  skip {}: {balance} XEL, {}",
+            "  skip {}: {balance}, {}",
             left.address,
-            why(left)
+            why(left, coin)
         );
     }
     for (reason, count) in &answer.left_out_counts {
@@ -74,13 +77,13 @@ fn simulation(answer: &Simulation) -> String {
     lines
 }
 
-fn why(left: &LeftOut) -> String {
+fn why(left: &LeftOut, coin: &PoolCoin) -> String {
     let reason = left.reason.as_str().replace('_', " ");
     match &left.detail {
         Some(detail) if left.reason == LeftOutReason::BelowThreshold => {
             let threshold = detail.parse::<u128>();
-            let threshold = threshold.map_or_else(|_| "?".into(), xel);
-            format!("{reason} of {threshold} XEL")
+            let threshold = threshold.map_or_else(|_| coin.unknown_amount(), |it| coin.amount(it));
+            format!("{reason} of {threshold}")
         }
         Some(detail) => format!("{reason}: {}", plain(detail)),
         None => reason,
@@ -108,7 +111,7 @@ mod tests {
         });
         let answer = serde_json::from_value(answer).unwrap();
         assert_eq!(
-            simulation(&answer),
+            simulation(&answer, &PoolCoin::default()),
             "1 payee would be paid, with 0.00000500 XEL debited in total\n\
              blocked: payouts are paused: r\n\
              the payout would wait for an operator's approval\n\

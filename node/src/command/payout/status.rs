@@ -2,26 +2,29 @@
 
 use std::fmt::Write;
 
-use raftpool_api::dto::admin::Status;
+use raftpool_api::dto::admin::{Approval, Status};
 use raftpool_api::dto::change::ChangeByHand;
-use raftpool_api::dto::payout::{PayoutSummary, Variant};
+use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
 use raftpool_api::dto::rules::NonceInsight;
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
 use crate::arguments::LookArgs;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
 use crate::words::{ago, counted, duration, plain};
 
-pub(super) async fn execute(args: &LookArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let text = |status: &At<Status>| describe(status, now_ms());
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
+    let text = |status: &At<Status>| describe(status, now_ms(), coin);
     client.show(paths::STATUS, args.output, text).await
 }
 
 /// The status of payouts for people.
-fn describe(answer: &At<Status>, now_ms: u64) -> String {
+fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
     let status = &answer.value;
     let mut lines = Vec::new();
     lines.push(match &status.payouts_paused_reason {
@@ -33,11 +36,11 @@ fn describe(answer: &At<Status>, now_ms: u64) -> String {
     }
     let alarms = status.leader_errors.iter();
     lines.extend(alarms.map(|error| ("ALARM", plain(error))));
-    lines.extend(describe_open(status, now_ms));
+    lines.extend(describe_open(status, now_ms, coin));
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
         let blocks = counted(strays, "unacknowledged stray block");
-        let advice = format!("{blocks}: see `raftpool block list-stray`");
+        let advice = format!("{blocks}: see {}", coin.command("block list-stray"));
         lines.push(("strays", advice));
     }
     if let Some(settings) = &status.settings {
@@ -45,8 +48,8 @@ fn describe(answer: &At<Status>, now_ms: u64) -> String {
         lines.push((
             "rules",
             format!(
-                "threshold {} XEL, minimum interval {}, up to {} per payout",
-                xel(settings.payout_threshold_atomic),
+                "threshold {}, minimum interval {}, up to {} per payout",
+                coin.amount(settings.payout_threshold_atomic),
                 duration(settings.payout_interval_ms),
                 counted(settings.payout_payees_max, "payee"),
             ),
@@ -62,69 +65,102 @@ fn describe(answer: &At<Status>, now_ms: u64) -> String {
     })
 }
 
-/// The payout that is not final yet, and what is known of it.
-fn describe_open(status: &Status, now_ms: u64) -> Vec<(&'static str, String)> {
-    let Some(open) = &status.open_payout else {
+/// A label and its text.
+type Line = (&'static str, String);
+
+/// The payouts that are not final yet, and what is known of them.
+fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
+    // An older node reports only the first payout, and only its last approval.
+    let Some(first) = &status.open_payout else {
         return vec![("open", "no payout".into())];
     };
-    let mut lines = vec![("open", describe_payout(&open.summary, now_ms))];
-    if open.summary.awaits_approval {
-        let command = "`raftpool payout approve` or `raftpool payout reject`";
-        let whose = match (status.approvals_needed, status.approvals.len()) {
-            (0 | 1, _) => "an operator's approval",
-            (_, 0) => "approval by two operators",
-            _ => "a second operator's approval",
-        };
-        lines.push(("  needs", format!("{whose}: {command}")));
-    }
     let approvals = match status.approvals.is_empty() {
-        // An older node has no list.
         true => status.approval.as_slice(),
         false => status.approvals.as_slice(),
     };
+    let later = status.open_payouts.iter().skip(1);
+    let later = later.map(|it| (&it.payout, it.approvals.as_slice(), it.approvals_needed));
+    let all = std::iter::once((first, approvals, status.approvals_needed)).chain(later);
+    let mut lines = Vec::new();
+    for (open, approvals, needed) in all {
+        let id = open.summary.id;
+        lines.push(("open", describe_payout(&open.summary, now_ms, coin)));
+        if open.summary.awaits_approval {
+            let whose = match (needed, approvals.len()) {
+                (0 | 1, _) => "an operator's approval",
+                (_, 0) => "approval by two operators",
+                _ => "a second operator's approval",
+            };
+            let (approve, reject) = (
+                coin.command("payout approve"),
+                coin.command("payout reject"),
+            );
+            lines.push(("  needs", format!("{whose}: {approve} or {reject}")));
+        }
+        lines.extend(describe_progress(open, approvals, now_ms, coin));
+        let nonce = status.nonce.as_ref().filter(|nonce| nonce.payout_id == id);
+        lines.extend(nonce.and_then(|nonce| describe_nonce(nonce, now_ms, coin)));
+    }
+    lines
+}
+
+fn describe_payout(payout: &PayoutSummary, now_ms: u64, coin: &PoolCoin) -> String {
+    format!(
+        "{}, {}, {}, reserved {}",
+        super::headline(payout, coin),
+        counted(payout.payees, "payee"),
+        coin.amount(payout.debit_atomic),
+        ago(payout.reserved_at_ms, now_ms),
+    )
+}
+
+/// A payout's approvals and signed transactions.
+fn describe_progress(
+    open: &PayoutDetail,
+    approvals: &[Approval],
+    now_ms: u64,
+    coin: &PoolCoin,
+) -> Vec<Line> {
+    let mut lines = Vec::new();
     for approval in approvals {
         let (author, reason) = (plain(&approval.author), plain(&approval.reason));
         let when = ago(approval.approved_at_ms, now_ms);
         lines.push(("  review", format!("approved by {author} {when}: {reason}")));
     }
     let variants = open.variants.iter();
-    lines.extend(variants.map(|variant| ("  signed", describe_variant(variant))));
-    if let Some(nonce) = &status.nonce {
-        lines.push(("  nonce", describe_nonce(nonce, now_ms)));
-    }
+    lines.extend(variants.map(|variant| ("  signed", describe_variant(variant, coin))));
     lines
 }
 
-fn describe_payout(payout: &PayoutSummary, now_ms: u64) -> String {
-    format!(
-        "payout {}, {}, nonce {}, {}, {} XEL, reserved {}",
-        payout.id,
-        payout.status,
-        payout.nonce,
-        counted(payout.payees, "payee"),
-        xel(payout.debit_atomic),
-        ago(payout.reserved_at_ms, now_ms),
-    )
-}
-
-/// What the leader has seen of the open payout's nonce.
-fn describe_nonce(nonce: &NonceInsight, now_ms: u64) -> String {
+/// What the leader has seen of transactions that compete with a payout's own.
+fn describe_nonce(nonce: &NonceInsight, now_ms: u64, coin: &PoolCoin) -> Option<Line> {
+    let (abandon, when) = (coin.command("payout abandon"), ago(nonce.at_ms, now_ms));
+    if !coin.shows_nonces() {
+        let text = format!("permanently superseded by another transaction: see {abandon}");
+        return nonce.is_used_by_another.then_some(("  chain", text));
+    }
     let verdict = match nonce.is_used_by_another {
-        true => "permanently used by another transaction: see `raftpool payout abandon`",
-        false => "not known to be used by another transaction",
+        true => format!("permanently used by another transaction: see {abandon}"),
+        false => "not known to be used by another transaction".to_owned(),
     };
     let (top, stable) = (nonce.top_nonce, nonce.stable_nonce);
-    let when = ago(nonce.at_ms, now_ms);
-    format!("{verdict} (next {top}, stable {stable}, seen {when})")
+    let text = format!("{verdict} (next {top}, stable {stable}, seen {when})");
+    Some(("  nonce", text))
 }
 
-fn describe_variant(variant: &Variant) -> String {
-    format!(
-        "{}, fee {} XEL, reference topoheight {}",
+fn describe_variant(variant: &Variant, coin: &PoolCoin) -> String {
+    let text = format!(
+        "{}, fee {}",
         variant.tx_hash,
-        xel(variant.fee_atomic),
-        variant.reference_topoheight,
-    )
+        coin.amount(variant.fee_atomic)
+    );
+    match coin.shows_nonces() {
+        true => format!(
+            "{text}, reference topoheight {}",
+            variant.reference_topoheight
+        ),
+        false => text,
+    }
 }
 
 fn describe_source(answer: &At<Status>) -> String {
@@ -204,7 +240,7 @@ mod tests {
             }),
         );
         assert_eq!(
-            describe(&status, 1_000_000),
+            describe(&status, 1_000_000, &PoolCoin::default()),
             format!(
                 "payouts   paused: nonce 4 is used [2J up\n\
                  now       waiting: the wallet did not answer\n\
@@ -223,8 +259,36 @@ mod tests {
 
     #[test]
     fn a_status_without_a_leader_says_that_it_may_be_old() {
-        let text = describe(&status(false, &json!({"open_payout": null})), 0);
+        let text = describe(
+            &status(false, &json!({"open_payout": null})),
+            0,
+            &PoolCoin::default(),
+        );
         assert!(text.contains("NOT confirmed by a leader"), "{text}");
         assert!(text.contains("open      no payout\n"), "{text}");
+    }
+
+    #[test]
+    fn another_coins_status_lists_every_open_payout_without_nonces() {
+        let hash = "ab".repeat(32);
+        let payout = |id: u64, variants: Value| {
+            json!({
+                "id": id, "status": if id == 3 { "signed" } else { "reserved" }, "nonce": 0,
+                "payees": 1, "debit_atomic": "150000000", "transfer_atomic": "149999000",
+                "reserved_at_ms": 0, "awaits_approval": id == 4, "pool_fee_budget_atomic": "0",
+                "transfers": [], "variants": variants, "approvals": [], "approvals_needed": 2,
+            })
+        };
+        let variant = json!({"tx_hash": hash, "fee_atomic": "800", "reference_topoheight": 9});
+        let (first, second) = (payout(3, json!([variant])), payout(4, json!([])));
+        let open = json!({"open_payout": first, "open_payouts": [first, second]});
+        let text = describe(&status(true, &open), 60_000, &PoolCoin::sample());
+        let expected = format!(
+            "open      payout 3, signed, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
+             \x20 signed  {hash}, fee 0.000000000800 XMR\n\
+             open      payout 4, reserved, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
+             \x20 needs   approval by two operators: `raftpool payout approve --coin monero` or "
+        );
+        assert!(text.contains(&expected), "{text}");
     }
 }

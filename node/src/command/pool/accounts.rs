@@ -9,8 +9,10 @@ use raftpool_api::dto::books::AccountsAndReserve;
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::{atomic, signed_xel, xel};
+use crate::amount::TypedAmount;
 use crate::arguments::LookArgs;
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
 /// Money to move, and why.
@@ -29,9 +31,9 @@ pub(crate) struct MoveArgs {
     /// Address of the miner whose balance is the source or destination
     #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address)]
     miner: Option<String>,
-    /// Amount, in atomic units (1 XEL is 100000000) or with a unit, such as "2.5 XEL"
-    #[arg(long, value_name = "AMOUNT", value_parser = atomic)]
-    amount: u64,
+    /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    amount: TypedAmount,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -52,21 +54,26 @@ pub(crate) struct ReverseArgs {
     reason: String,
 }
 
-pub(super) async fn show(args: &LookArgs) -> anyhow::Result<()> {
+pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
-    let text = |answer: &At<AccountsAndReserve>| account_listing(&answer.value);
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
+    let text = |answer: &At<AccountsAndReserve>| account_listing(&answer.value, coin);
     client.show(paths::ACCOUNTS, args.output, text).await
 }
 
-pub(super) async fn move_funds(args: &MoveArgs) -> anyhow::Result<()> {
+pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
+    let amount_atomic = args.amount.atomic(coin.currency)?;
     let request = MoveRequest {
         author: user_name(),
         reason: args.reason.clone(),
         from: args.from.clone(),
         to: args.to.clone(),
         miner: args.miner.clone(),
-        amount_atomic: args.amount.into(),
+        amount_atomic: amount_atomic.into(),
         is_forced: args.force,
     };
     let changed = client.post(paths::MOVE_FUNDS, &request).await?;
@@ -75,8 +82,8 @@ pub(super) async fn move_funds(args: &MoveArgs) -> anyhow::Result<()> {
         _ => account.to_owned(),
     };
     println!(
-        "{} XEL moved from {} to {} at log index {}",
-        xel(args.amount),
+        "{} moved from {} to {} at log index {}",
+        coin.amount(amount_atomic),
         named(&args.from),
         named(&args.to),
         changed.index
@@ -84,8 +91,9 @@ pub(super) async fn move_funds(args: &MoveArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn reverse(args: &ReverseArgs) -> anyhow::Result<()> {
+pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
     let request = ReverseRequest {
         author: user_name(),
         reason: args.reason.clone(),
@@ -100,19 +108,19 @@ pub(super) async fn reverse(args: &ReverseArgs) -> anyhow::Result<()> {
 }
 
 /// One account a line, then how safe the reserve is.
-fn account_listing(answer: &AccountsAndReserve) -> String {
+fn account_listing(answer: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
     for account in &answer.accounts {
         let name = account.account.as_str();
-        let amount = account.amount_atomic.parse();
-        let amount = amount.map_or_else(|_| "?".into(), signed_xel);
+        let amount = account.amount_atomic.parse::<i128>();
+        let amount = amount.map_or_else(|_| coin.unknown_amount(), |it| coin.signed_amount(it));
         // Writing to a string never fails.
-        let _ = writeln!(text, "{name:<18} {amount:>22} XEL");
+        let _ = writeln!(text, "{name:<18} {amount:>26}");
     }
     if let Some(reserve) = &answer.reserve {
         let required = match reserve.required_atomic {
             None => "no reserve is sufficient because a scheme has no fee".to_owned(),
-            Some(required) => format!("{} XEL required", xel(required)),
+            Some(required) => format!("{} required", coin.amount(required)),
         };
         let _ = writeln!(
             text,
@@ -145,7 +153,7 @@ mod tests {
             },
         });
         let answer = serde_json::from_value(answer).unwrap();
-        let text = account_listing(&answer);
+        let text = account_listing(&answer, &PoolCoin::default());
         assert!(text.contains("-1.50000001 XEL"), "{text}");
         assert!(text.contains("low, 2.00000000 XEL required"), "{text}");
         assert!(text.contains("0.1234 %"), "{text}");

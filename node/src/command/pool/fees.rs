@@ -9,7 +9,8 @@ use raftpool_api::dto::finance::WithdrawRequest;
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::{atomic, xel};
+use crate::amount::TypedAmount;
+use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
 /// How much of the fees goes to whom, and why.
@@ -20,33 +21,38 @@ pub(crate) struct WithdrawArgs {
     /// Address that receives the fees
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Amount, in atomic units or with a unit, such as "2.5 XEL"; the default is all available fees
-    #[arg(long, value_name = "AMOUNT", value_parser = atomic)]
-    amount: Option<u64>,
+    /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"; the default is all
+    /// available fees
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    amount: Option<TypedAmount>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
 }
 
-pub(super) async fn withdraw(args: &WithdrawArgs) -> anyhow::Result<()> {
+pub(super) async fn withdraw(args: &WithdrawArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
+    let amount = args.amount.as_ref().map(|it| it.atomic(coin.currency));
+    let amount = amount.transpose()?;
     let fees = client.get(paths::POOL_FEES).await?.value;
     ensure!(
         fees.available_atomic.0 > 0,
-        "cannot withdraw fees: none are available ({} XEL retained)",
-        xel(fees.retained_atomic)
+        "cannot withdraw fees: none are available ({} retained)",
+        coin.amount(fees.retained_atomic)
     );
     let request = WithdrawRequest {
         author: user_name(),
         reason: args.reason.clone(),
         address: args.address.clone(),
-        amount_atomic: args.amount.map_or(fees.available_atomic, Decimal::from),
+        amount_atomic: amount.map_or(fees.available_atomic, Decimal::from),
         number: fees.next_withdrawal,
     };
     let changed = client.post(paths::WITHDRAW_FEES, &request).await?;
     println!(
-        "{} XEL of fees credited to {} at log index {}",
-        xel(request.amount_atomic),
+        "{} of fees credited to {} at log index {}",
+        coin.amount(request.amount_atomic),
         args.address,
         changed.index
     );

@@ -6,27 +6,27 @@ use raftpool_api::dto::settings::incentives::{ForecastRequest, IncentivesCost};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::xel;
+use crate::pool_coin::PoolCoin;
 
 pub(super) async fn tell(client: &AdminClient, settings: AdminSettings) -> anyhow::Result<()> {
     println!("\nEstimated cost of these incentives over the last 30 full days:");
     let request = ForecastRequest { settings };
     loop {
         if let Some(cost) = client.post(paths::FORECAST, &request).await?.value.cost {
-            println!("{}", cost_listing(&cost));
+            println!("{}", cost_listing(&cost, client.coin()));
             return Ok(());
         }
     }
 }
 
-fn cost_listing(cost: &IncentivesCost) -> String {
+fn cost_listing(cost: &IncentivesCost, coin: &PoolCoin) -> String {
     if cost.fees_atomic.0 == 0 {
         return "  nothing: the pool collected no fees in that period\n".into();
     }
     let line = |(name, amount, note): (&str, Decimal, &str)| {
         let bps = amount.0 * 10_000 / cost.fees_atomic.0;
-        let (amount, whole, hundredths) = (xel(amount), bps / 100, bps % 100);
-        format!("  {name:<12} {amount:>18} XEL {whole:>3}.{hundredths:02} %{note}\n")
+        let (amount, whole, hundredths) = (coin.amount(amount), bps / 100, bps % 100);
+        format!("  {name:<12} {amount:>22} {whole:>3}.{hundredths:02} %{note}\n")
     };
     let miners = format!(
         "{} of {} miners would have received a rebate",
@@ -61,7 +61,7 @@ mod tests {
             "total_atomic": "20850000000", "at_most_atomic": "69000000000",
             "miners": 410, "miners_with_rebate": 37,
         });
-        let text = cost_listing(&serde_json::from_value(cost).unwrap());
+        let text = cost_listing(&serde_json::from_value(cost).unwrap(), &PoolCoin::default());
         let manual = include_str!("../../../../docs/incentives-setup.md");
         assert!(manual.contains(&format!("full days:\n{text}```")), "{text}");
     }

@@ -11,6 +11,8 @@ use serde_json::json;
 use super::settings::{difference, listing};
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat};
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
 use crate::words::{ago, counted, plain};
 
@@ -28,11 +30,12 @@ pub(crate) struct ChangesArgs {
     limit: usize,
 }
 
-pub(super) async fn execute(args: &ChangesArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.look.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     // A change of settings is told by what it replaced, which may be any number of changes ago.
     let changes = all_changes(&client, None).await?;
-    let entries = change_history(&changes, now_ms());
+    let entries = change_history(&changes, now_ms(), client.coin());
     let shown = entries.len().min(args.limit);
     match args.look.output {
         OutputFormat::Text => entries[..shown].iter().for_each(|entry| print!("{entry}")),
@@ -71,15 +74,15 @@ pub(super) async fn all_changes(
 
 /// An entry for each of the changes, which are the newest first; a change of settings with what it
 /// changed.
-fn change_history(changes: &[ChangeByHand], now_ms: u64) -> Vec<String> {
+fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec<String> {
     let mut entries = Vec::with_capacity(changes.len());
     let mut present: Option<&AdminSettings> = None;
     for change in changes.iter().rev() {
         let mut entry = headline(change, now_ms);
         if let Some(settings) = &change.settings {
             let lines = match present {
-                None => listing(settings),
-                Some(present) => difference(present, settings),
+                None => listing(settings, coin),
+                Some(present) => difference(present, settings, coin),
             };
             for line in lines.lines() {
                 // Writing to a string cannot fail.
@@ -139,7 +142,7 @@ mod tests {
             change(8, "payouts_paused", None),
             change(1, "settings_changed", Some(&first)),
         ];
-        let entries = change_history(&changes, 20_000);
+        let entries = change_history(&changes, 20_000, &PoolCoin::default());
         let newest: Vec<&str> = entries[0].lines().collect();
         assert_eq!(
             newest[0],

@@ -7,6 +7,7 @@ use raftpool_api::paths;
 
 use super::history::all_changes;
 use crate::admin_client::AdminClient;
+use crate::pool_coin::PoolCoin;
 use crate::words::plain;
 
 /// Prints the warnings about a change. They are advisory, so a node that cannot provide them, such as
@@ -19,7 +20,7 @@ pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
         Err(error) => vec![format!("cannot check these settings for mistakes: {error}")],
     };
     match all_changes(client, Some("settings_changed")).await {
-        Ok(changes) => warnings.extend(undone_panel_changes(&changes, wanted)),
+        Ok(changes) => warnings.extend(undone_panel_changes(&changes, wanted, client.coin())),
         Err(error) => warnings.push(format!("cannot check for admin panel changes: {error}")),
     }
     for warning in warnings {
@@ -29,7 +30,11 @@ pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
 
 /// A warning for each setting that was last changed in the admin panel and would change again.
 /// `changes` are the newest first.
-fn undone_panel_changes(changes: &[ChangeByHand], wanted: &AdminSettings) -> Vec<String> {
+fn undone_panel_changes(
+    changes: &[ChangeByHand],
+    wanted: &AdminSettings,
+    coin: &PoolCoin,
+) -> Vec<String> {
     let history: Vec<(&ChangeByHand, &AdminSettings)> = changes
         .iter()
         .filter_map(|change| Some((change, change.settings.as_ref()?)))
@@ -43,9 +48,12 @@ fn undone_panel_changes(changes: &[ChangeByHand], wanted: &AdminSettings) -> Vec
             && after.0.get(key) != Some(value)
         {
             warnings.push(format!(
-                "this undoes the change of settings.{key} that {} made in the admin panel at log \
-                 index {}; to keep it, copy the value from `raftpool pool show` into the file",
-                change.author, change.index
+                "this undoes the change of {} that {} made in the admin panel at log \
+                 index {}; to keep it, copy the value from {} into the file",
+                coin.key(&format!("settings.{key}")),
+                change.author,
+                change.index,
+                coin.command("pool show")
             ));
         }
     }
@@ -75,7 +83,7 @@ mod tests {
         ]);
         let changes: Vec<ChangeByHand> = serde_json::from_value(changes).unwrap();
         let wanted = serde_json::from_value(settings([0, 0, 1])).unwrap();
-        let warnings = undone_panel_changes(&changes, &wanted);
+        let warnings = undone_panel_changes(&changes, &wanted, &PoolCoin::default());
         assert_eq!(warnings.len(), 1, "{warnings:?}");
         assert!(warnings[0].contains("settings.a that ann made in the admin panel at log index 2"));
     }

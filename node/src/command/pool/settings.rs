@@ -15,7 +15,9 @@ use serde_json::{Value, json};
 use super::{forecast, review};
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
+use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
 /// The only setting that may be not there, and what is said of it then: a key without a value cannot be
@@ -39,25 +41,31 @@ pub(crate) struct ApplyArgs {
     dry_run: bool,
 }
 
-pub(super) async fn show(args: &LookArgs) -> anyhow::Result<()> {
+pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
     let answer = client.get(paths::SETTINGS).await?;
     match args.output {
-        OutputFormat::Text => print!("{}", settings_in_force(answer)?),
+        OutputFormat::Text => print!("{}", settings_in_force(answer, coin)?),
         OutputFormat::Json => println!("{:#}", json!(answer)),
     }
     Ok(())
 }
 
-pub(super) async fn apply(args: &ApplyArgs) -> anyhow::Result<()> {
+pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Result<()> {
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
+    let client = client
+        .select(option, Access::financial_if(!args.dry_run))
+        .await?;
+    let coin = client.coin();
     let present = in_force(client.get(paths::SETTINGS).await?.value)?;
-    let configured = config.raw.ledger_settings()?;
+    let configured = config.coin(Some(&coin.name))?.ledger_settings()?;
     let has_incentives = configured.incentives.is_some();
     let wanted = for_node(configured.into(), &present)?;
-    let changes = difference(&present, &wanted);
+    let changes = difference(&present, &wanted, coin);
     print!("{changes}");
     let are_new = wanted.0.get("incentives") != present.0.get("incentives");
     if has_incentives && (are_new || args.dry_run) {
@@ -121,8 +129,8 @@ fn is_confirmed() -> anyhow::Result<bool> {
 }
 
 /// The settings in force for people.
-fn settings_in_force(answer: At<SettingsInForce>) -> anyhow::Result<String> {
-    let settings = listing(&in_force(answer.value)?);
+fn settings_in_force(answer: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
+    let settings = listing(&in_force(answer.value)?, coin);
     Ok(format!(
         "# in effect at log index {}\n{settings}",
         answer.index
@@ -130,8 +138,8 @@ fn settings_in_force(answer: At<SettingsInForce>) -> anyhow::Result<String> {
 }
 
 /// The whole set, one key of the configuration file a line.
-pub(super) fn listing(settings: &AdminSettings) -> String {
-    let line = |(name, value): (String, Value)| match (key(&name), written(&value)) {
+pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
+    let line = |(name, value): (String, Value)| match (key(&name, coin), written(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
         (key, None) if name == APPROVAL => {
             format!("# {key} is not set: no payout needs approval\n")
@@ -142,10 +150,14 @@ pub(super) fn listing(settings: &AdminSettings) -> String {
 }
 
 /// What would change, line by line; empty when nothing would.
-pub(super) fn difference(present: &AdminSettings, wanted: &AdminSettings) -> String {
+pub(super) fn difference(
+    present: &AdminSettings,
+    wanted: &AdminSettings,
+    coin: &PoolCoin,
+) -> String {
     let line = |sign: char, name: &str, value: &Value| {
         let value = written(value).unwrap_or_else(|| NEVER.into());
-        format!("{sign} {} = {value}\n", key(name))
+        format!("{sign} {} = {value}\n", key(name, coin))
     };
     let mut present = BTreeMap::from_iter(lines(present));
     let mut text = String::new();
@@ -188,11 +200,11 @@ fn written(value: &Value) -> Option<String> {
 }
 
 /// Where the configuration file has a setting.
-fn key(name: &str) -> String {
+fn key(name: &str, coin: &PoolCoin) -> String {
     match name {
-        "network" => "pool.network".into(),
-        "pool_address" => "pool.address".into(),
-        name => format!("settings.{name}"),
+        "network" => coin.key("pool.network"),
+        "pool_address" => coin.key("pool.address"),
+        name => coin.key(&format!("settings.{name}")),
     }
 }
 
@@ -225,7 +237,11 @@ mod tests {
                 "payout_approval_above_atomic": null, "network_fee_payer": "miners",
             },
         });
-        let shown = settings_in_force(serde_json::from_value(answer).unwrap()).unwrap();
+        let shown = settings_in_force(
+            serde_json::from_value(answer).unwrap(),
+            &PoolCoin::default(),
+        )
+        .unwrap();
         // Newer settings follow.
         let known = shown.starts_with(
             "# in effect at log index 9\n\
@@ -260,9 +276,9 @@ mod tests {
                 settings.solo_offered = false;
             }),
         );
-        assert_eq!(difference(&present, &present), "");
+        assert_eq!(difference(&present, &present, &PoolCoin::default()), "");
         assert_eq!(
-            difference(&present, &wanted),
+            difference(&present, &wanted, &PoolCoin::default()),
             "- settings.pplns_fee_bps = 100\n\
              + settings.pplns_fee_bps = 250\n\
              - settings.schemes = [\"pplns\", \"solo\"]\n\
@@ -285,7 +301,7 @@ mod tests {
             settings.payout_threshold_atomic = 123_456_789;
         });
         let rest = "node.data_directory = \"data\"\ndaemon.urls = [\"http://127.0.0.1:8080\"]\n";
-        let text = listing(&settings) + rest;
+        let text = listing(&settings, &PoolCoin::default()) + rest;
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let read = config.raw.ledger_settings().unwrap();
         assert_eq!(AdminSettings::from(read), settings);

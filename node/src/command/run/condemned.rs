@@ -46,6 +46,7 @@ pub(super) async fn show(
             health: Some(address),
             dns: None,
             panel: None,
+            coins: Default::default(),
         };
         write_addresses(file, &addresses)
             .with_context(|| format!("cannot write {}", file.display()))?;

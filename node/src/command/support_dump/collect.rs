@@ -73,8 +73,10 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
             for (_, file) in config.raw.secret_files() {
                 redaction.remember_file(&Config::text_of(&file).unwrap_or_default());
             }
-            if let Some(Ok(password)) = config.raw.wallet.map(|wallet| wallet.read_password()) {
-                redaction.remember(&password);
+            for coin in config.coins() {
+                if let Ok(Some(password)) = coin.read_wallet_password() {
+                    redaction.remember(&password);
+                }
             }
         }
         Err(error) => dump.add_or_miss::<String>("node", Err(error.into())),
@@ -97,9 +99,18 @@ async fn of_node(dump: &mut Dump, config: &Config, config_file: &Path) {
 
 /// What the node says of itself over its admin socket, as it comes.
 async fn answers(dump: &mut Dump, client: &AdminClient) {
+    add(dump, client, "node.json", paths::NODE).await;
+    responses_of_coin(dump, client).await;
+    // A failure is already listed for the responses above.
+    let coins = client.coins().await.unwrap_or_default();
+    for coin in coins.into_iter().filter(|coin| !coin.is_default) {
+        responses_of_coin(dump, &client.for_coin(coin)).await;
+    }
+}
+
+async fn responses_of_coin(dump: &mut Dump, client: &AdminClient) {
     add(dump, client, "cluster.json", paths::CLUSTER).await;
     add(dump, client, "status.json", paths::STATUS).await;
-    add(dump, client, "node.json", paths::NODE).await;
     add(dump, client, "settings.json", paths::SETTINGS).await;
     add(dump, client, "accounts.json", paths::ACCOUNTS).await;
     add(dump, client, "changes.json", paths::CHANGES).await;
@@ -109,7 +120,11 @@ async fn answers(dump: &mut Dump, client: &AdminClient) {
 
 async fn add<T>(dump: &mut Dump, client: &AdminClient, file: &str, question: Get<T>) {
     let answer = client.get_as_it_comes(&question).await;
-    dump.add_or_miss(file, answer.and_then(|answer| pretty(&answer)));
+    let file = match client.coin() {
+        coin if coin.is_default => file.to_owned(),
+        coin => format!("coins/{}/{file}", coin.name),
+    };
+    dump.add_or_miss(&file, answer.and_then(|answer| pretty(&answer)));
 }
 
 fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {

@@ -308,6 +308,16 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
+    fn the_section_of_a_coin_is_cleaned_like_the_top_level() {
+        let text = "[coins.xelis.wallet]\nurl = \"http://u:hunter1@127.0.0.1:1\"\n\
+                    pasword = \"hunter2\"\n[coins.xelis.options]\nkey2 = \"hunter3\"\n\
+                    [coins.unknown.wallet]\nusername = \"hunter4\"\n";
+        let cleaned = configuration(text).expect("TOML");
+        assert!(!cleaned.contains("hunter"), "{cleaned}");
+        assert!(cleaned.contains("http://127.0.0.1:1"), "{cleaned}");
+    }
+
+    #[test]
     fn keys_under_their_former_names_are_kept() {
         let (known, reference) = (Redaction::new().known, crate::config::reference());
         let notes = reference.split("Alias: `").skip(1);

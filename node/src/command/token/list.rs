@@ -10,6 +10,7 @@ use serde_json::json;
 
 use crate::admin_client::{AdminClient, part_of_path};
 use crate::arguments::OutputFormat;
+use crate::coin_option::{Access, CoinOption};
 use crate::system::now_ms;
 use crate::words::{ago, counted, duration, plain};
 
@@ -33,8 +34,9 @@ pub(crate) struct ListTokensArgs {
     output: OutputFormat,
 }
 
-pub(super) async fn execute(args: &ListTokensArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = AdminClient::of(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
     let (answer, text) = match &args.address {
         Some(address) => {
             let tokens = tokens_of(&client, address, args.restored).await?;

@@ -141,7 +141,7 @@ impl SmsSection {
             (None, Some(vonage), None) => Ok(Provider::Vonage(vonage)),
             (None, None, Some(gateway)) => Ok(Provider::Gateway(gateway)),
             _ => Err(ConfigError::Value {
-                key: "notifications.sms",
+                key: "notifications.sms".into(),
                 problem: "requires exactly one of [notifications.sms.twilio], \
                           [notifications.sms.vonage] and [notifications.sms.gateway]"
                     .into(),

@@ -96,7 +96,7 @@ fn a_mistake_in_a_variable_names_it_and_one_in_the_file_keeps_its_place() {
             "xel:x",
             "pool.address: the address is mistyped",
         ),
-        ("RAFTPOOL__WALLET__URL", "http://a:1", "missing field"),
+        ("RAFTPOOL__WALLET__USERNAME", "pool", "missing field"),
         (
             "RAFTPOOL__PUBLIC__NODE_NAME",
             "",
@@ -313,7 +313,7 @@ fn a_password_is_read_as_it_was_meant_or_named() {
     let read = |bytes: &[u8]| {
         let config = load(wallet.as_bytes(), bytes).unwrap();
         let doubts = config.doubts();
-        (config.wallet_password.unwrap(), doubts)
+        (config.coin(None).unwrap().wallet_password.unwrap(), doubts)
     };
     let forms: [&[u8]; 4] = [
         b"hush\n",

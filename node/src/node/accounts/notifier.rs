@@ -6,9 +6,10 @@ use std::sync::Arc;
 use raftpool_api::ClusterControl;
 use raftpool_api::dto::panel::HealthFinding;
 use raftpool_api::notices::unsubscribe_url;
+use raftpool_api::panel::judge_coins;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::text::xel;
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_notify::{Alarm, Host, Metrics, Service};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -21,7 +22,8 @@ use crate::system::SystemClock;
 pub(in crate::node) struct Notifier {
     pub(in crate::node) accounts: NodeAccounts,
     pub(in crate::node) cluster: Arc<dyn Cluster>,
-    pub(in crate::node) control: Arc<dyn ClusterControl>,
+    /// One for each coin that this node is configured for, beginning with the default coin.
+    pub(in crate::node) controls: Vec<(CoinId, Arc<dyn ClusterControl>)>,
     pub(in crate::node) metrics: Metrics,
 }
 
@@ -41,6 +43,11 @@ impl Notifier {
             };
             tokio::join!(notifier.service().run(pause.clone()), watching);
         }
+    }
+
+    fn control(&self, coin: CoinId) -> Option<&Arc<dyn ClusterControl>> {
+        let found = self.controls.iter().find(|(id, _)| *id == coin);
+        found.map(|(_, control)| control)
     }
 
     fn service(self: &Arc<Self>) -> Service {
@@ -69,29 +76,34 @@ async fn comes_to(
 }
 
 impl Host for Notifier {
-    fn alarms(&self) -> BoxFuture<'_, Option<Vec<Alarm>>> {
-        Box::pin(async {
-            let findings = self.control.status().await.findings;
-            Some(findings.into_iter().map(alarm).collect())
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+        Box::pin(async move {
+            let mut status = self.control(coin.params.id)?.status().await;
+            if !coin.params.id.is_default() {
+                // Leaves out what concerns the nodes, which is reported for the default coin.
+                let own = std::mem::take(&mut status.findings);
+                judge_coins(
+                    &mut status,
+                    vec![(Coin::default(), Vec::new()), (coin, own)],
+                );
+            }
+            Some(status.findings.into_iter().map(alarm).collect())
         })
     }
 
-    fn share_interval_ms(&self) -> u64 {
-        self.control.share_interval_ms()
+    fn share_interval_ms(&self, coin: CoinId) -> u64 {
+        self.control(coin)
+            .map_or(0, |control| control.share_interval_ms())
     }
 
-    fn transaction_url(&self, hash: &str) -> Option<String> {
-        let template = self.accounts.explorer_transaction_url.as_ref()?;
+    fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {
+        let template = self.accounts.transaction_urls.get(&coin.name)?;
         Some(template.replace("{hash}", hash))
     }
 
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
         let NodeAccounts { keys, site_url, .. } = &self.accounts;
         Some(unsubscribe_url(keys, site_url.as_deref()?, user, contact))
-    }
-
-    fn amount(&self, atomic: u64) -> String {
-        xel(atomic)
     }
 }
 

@@ -16,6 +16,8 @@ use raftpool_proto::node::{
 };
 
 use super::{ClusterAdmin, REPORT_TIMEOUT};
+use crate::coins::{AskPeers, CoinPeers};
+use crate::node::coin::NodeCoin;
 
 /// Maximum number of workers in a response, whatever the request says.
 const WORKERS_MAX: usize = 200;
@@ -23,16 +25,23 @@ const WORKERS_MAX: usize = 200;
 const SOURCES_MAX: usize = 10;
 
 impl ClusterAdmin {
-    pub(super) async fn collect_connections(&self, query: ConnectionsQuery) -> Connections {
+    pub(super) async fn collect_connections(
+        &self,
+        coin: &NodeCoin,
+        query: ConnectionsQuery,
+    ) -> Connections {
         let request = ConnectionsRequest {
             miner: query.address,
             after_worker: query.after,
             workers_max: query.workers_max as u64,
         };
         let own_id = self.raft.leadership().node_id;
-        let mut responses = vec![(own_id, Some(self.own_connections(&request)))];
-        let others = self.raft.other_members();
-        let asked = others.iter().map(|id| self.connections_of(*id, &request));
+        let mut responses = vec![(own_id, Some(own_connections(coin, &request)))];
+        let peers = CoinPeers::new(self.raft.clone(), coin.id);
+        let others = peers.other_members();
+        let asked = others
+            .iter()
+            .map(|id| connections_of(&peers, *id, &request));
         let received = join_all(asked).await;
         responses.extend(others.iter().copied().zip(received));
         responses.sort_by_key(|(node_id, _)| *node_id);
@@ -54,29 +63,32 @@ impl ClusterAdmin {
         }
         all
     }
+}
 
-    pub(super) fn own_connections(&self, request: &ConnectionsRequest) -> ConnectionsResponse {
-        let serving = &self.reporter.serving;
-        let sessions = serving.look(|serving| serving.stratum.sessions_of(&request.miner));
-        let sessions = sessions.unwrap_or_default().into_iter();
-        summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
-    }
+pub(super) fn own_connections(
+    coin: &NodeCoin,
+    request: &ConnectionsRequest,
+) -> ConnectionsResponse {
+    let serving = &coin.serving;
+    let sessions = serving.look_mining(|mining| mining.stratum.sessions_of(&request.miner));
+    let sessions = sessions.unwrap_or_default().into_iter();
+    summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
+}
 
-    /// `None` if the node is unreachable or does not know the request.
-    async fn connections_of(
-        &self,
-        node_id: u64,
-        request: &ConnectionsRequest,
-    ) -> Option<ConnectionsResponse> {
-        let request = NodeRequest {
-            request: Some(Request::Connections(request.clone())),
-        };
-        let request = Bytes::from(request.encode_to_vec());
-        let response = self.raft.ask(node_id, request, REPORT_TIMEOUT).await.ok()?;
-        match NodeResponse::decode(response).ok()?.response? {
-            Response::Connections(connections) => Some(connections),
-            _ => None,
-        }
+/// `None` if the node is unreachable or does not know the request.
+async fn connections_of(
+    peers: &CoinPeers,
+    node_id: u64,
+    request: &ConnectionsRequest,
+) -> Option<ConnectionsResponse> {
+    let request = NodeRequest {
+        request: Some(Request::Connections(request.clone())),
+    };
+    let request = Bytes::from(request.encode_to_vec());
+    let response = peers.ask(node_id, request, REPORT_TIMEOUT).await.ok()?;
+    match NodeResponse::decode(response).ok()?.response? {
+        Response::Connections(connections) => Some(connections),
+        _ => None,
     }
 }
 

@@ -41,9 +41,9 @@ const LEAVING_MAX: usize = 1_024;
 /// How a connection ends that makes room, or is not let in.
 pub(crate) const SHED: &str = "shed";
 /// How a connection ends that comes or asks too fast.
-pub(crate) const TOO_FAST: &str = "too_fast";
+pub const TOO_FAST: &str = "too_fast";
 /// What whoever makes too many requests without being authorized is told.
-pub(crate) const TOO_MANY_REQUESTS: &str =
+pub const TOO_MANY_REQUESTS: &str =
     "too many unauthorized requests from this IP address or network, try again in a minute";
 
 /// What miners of a node are told that lets go of its work.
@@ -126,7 +126,7 @@ impl Refused {
 }
 
 /// The place of one open connection, given back when it is dropped.
-pub(crate) struct Place {
+pub struct Place {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
     /// `None`: a proxy has not said yet whom it brings.

@@ -12,14 +12,14 @@ const FORGIVEN_AFTER: Duration = Duration::from_secs(60);
 
 /// What one connection has sent that means nothing.
 #[derive(Debug, Default)]
-pub(crate) struct MalformedLines {
+pub struct MalformedLines {
     /// When all are forgiven; `None`: there was none.
     forgiven_at: Option<Instant>,
 }
 
 impl MalformedLines {
     /// Notes one more; whether they are `max` now, so that it is the last.
-    pub(crate) fn note(&mut self, max: u32) -> bool {
+    pub fn note(&mut self, max: u32) -> bool {
         let now = Instant::now();
         let since = self.forgiven_at.map_or(now, |at| at.max(now));
         let forgiven_at = since + FORGIVEN_AFTER;

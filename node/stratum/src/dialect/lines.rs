@@ -1,5 +1,4 @@
-//! The dialects of lines, stratum and Xatum, over a byte stream. A miner's first line tells which:
-//! Xatum has a word and a tilde where stratum has a brace.
+//! Line framing over a byte stream, for every protocol that has one message in each line.
 //!
 //! Lines are text in UTF-8, but a miner on an old system writes the name of its rig in the letters of
 //! its own code page. Such a line is read byte by byte: the name is odd then, and the miner works.
@@ -15,12 +14,11 @@ use tokio::time::Instant;
 use tokio_util::codec::{AnyDelimiterCodec, AnyDelimiterCodecError, FramedRead};
 
 use crate::client::{Answer, Client};
+use crate::coin::Coin;
 use crate::context::Context;
-use crate::dialect::paced_lines::{LinePacing, PacedLines, loses_lines};
-use crate::dialect::{Dialect, Next, stratum, xatum};
-use crate::server::listener::Speaks;
+use crate::dialect::paced_lines::{LinePacing, PacedLines};
+use crate::dialect::{Dialect, Next};
 use crate::server::proxy_header::{UNLISTED, is_header};
-use crate::xelis::Job;
 
 /// First size of a read buffer: one request. It grows up to the line limit.
 const READ_BYTES: usize = 512;
@@ -28,22 +26,41 @@ const READ_BYTES: usize = 512;
 const WRITE_BYTES_KEPT: usize = 4 * 1024;
 
 /// What was agreed on in one of the dialects. No I/O: lines go in, bytes to write come out.
-pub(crate) trait LineSession: Send {
+pub trait LineSession<C: Coin>: Send {
     /// Whether the miner said all that it needs for getting jobs.
     fn is_ready(&self) -> bool;
 
+    /// The session that takes this one's place, if the miner's first line belongs to another protocol.
+    fn detect(&self, _first_line: &str) -> Option<Box<dyn LineSession<C>>> {
+        None
+    }
+
     /// Handles one line of the miner.
-    fn line(&mut self, line: &str, context: &Context, out: &mut BytesMut) -> Next;
+    fn line(&mut self, line: &str, context: &Context<C>, out: &mut BytesMut) -> Next;
 
     /// Writes the answer to a share.
     fn answer(&self, answer: Answer, out: &mut BytesMut);
 
-    /// Writes a job.
-    fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut);
+    /// Writes a job. The first call follows the line that made the session ready, if there is a job, so a
+    /// login response that contains the job can be written here.
+    fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>, out: &mut BytesMut);
 
     /// Writes what the miner's owner is to be told besides; to be called behind jobs, before which
     /// some miners take every line for an answer.
-    fn remarks(&mut self, out: &mut BytesMut);
+    fn remarks(&mut self, _out: &mut BytesMut) {}
+
+    /// See [`Dialect::sends_job_on_retarget`].
+    fn sends_job_on_retarget(&self) -> bool {
+        false
+    }
+
+    /// See [`Dialect::jobs_withdrawn`].
+    fn jobs_withdrawn(&mut self, _context: &Context<C>, _out: &mut BytesMut) -> Next {
+        Next::Continue
+    }
+
+    /// See [`Dialect::redirect`].
+    fn redirect(&self, _context: &Context<C>, _out: &mut BytesMut) {}
 
     /// Writes something the miner answers.
     fn ping(&self, out: &mut BytesMut);
@@ -51,17 +68,17 @@ pub(crate) trait LineSession: Send {
     /// Writes why the connection is going to be closed.
     fn last_word(&self, message: &str, out: &mut BytesMut);
 
-    /// What a miner needs that loses lines.
-    fn pacing(&self) -> LinePacing;
+    /// The pace of lines, once the miner is known to lose those that arrive together.
+    fn pacing(&self) -> Option<LinePacing> {
+        None
+    }
 }
 
 /// A stream of lines and the session on it.
-pub(crate) struct Lines<S> {
+pub(crate) struct Lines<C: Coin, S> {
     client: Arc<Client>,
-    pub(crate) session: Box<dyn LineSession>,
-    /// Whether the first line decides what is spoken.
-    is_open: bool,
-    /// Whether it is still to come.
+    pub(crate) session: Box<dyn LineSession<C>>,
+    /// Whether the first line is still to come.
     is_first: bool,
     lines: Reader<S>,
     pub(crate) out: BytesMut,
@@ -115,24 +132,16 @@ fn text_of(line: &[u8]) -> Result<String, Unread> {
     }
 }
 
-impl<S: AsyncRead> Lines<S> {
-    /// A connection to a listener that speaks `speaks`.
+impl<C: Coin, S: AsyncRead> Lines<C, S> {
     pub(crate) fn new(
         stream: S,
-        client: &Arc<Client>,
-        speaks: Speaks,
+        client: Arc<Client>,
+        session: Box<dyn LineSession<C>>,
         line_bytes_max: usize,
     ) -> Self {
-        let client = client.clone();
         Self {
-            session: match speaks {
-                Speaks::Xatum => Box::new(xatum::Session::new(client.clone())),
-                Speaks::Stratum | Speaks::Getwork => {
-                    Box::new(stratum::Session::new(client.clone()))
-                }
-            },
             client,
-            is_open: speaks == Speaks::Stratum,
+            session,
             is_first: true,
             lines: reader(stream, line_bytes_max, READ_BYTES),
             out: BytesMut::new(),
@@ -141,24 +150,24 @@ impl<S: AsyncRead> Lines<S> {
     }
 
     /// Handles one line of the miner.
-    pub(crate) fn line(&mut self, line: &str, context: &Context) -> Next {
+    pub(crate) fn line(&mut self, line: &str, context: &Context<C>) -> Next {
         if self.is_first && !line.trim().is_empty() {
             self.is_first = false;
             if is_header(line.as_bytes()) {
                 let remote = self.client.visitor.remote;
-                context.gatekeeper.note_proxy(remote, &UNLISTED);
+                context.shared.gatekeeper.note_proxy(remote, &UNLISTED);
                 self.session.last_word(UNLISTED.to_miner, &mut self.out);
                 return Next::Close(UNLISTED.reason);
             }
-            if self.is_open && xatum::is_message(line) {
-                self.session = Box::new(xatum::Session::new(self.client.clone()));
+            if let Some(session) = self.session.detect(line) {
+                self.session = session;
             }
         }
         self.session.line(line, context, &mut self.out)
     }
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin> Lines<S> {
+impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin> Lines<C, S> {
     async fn write(&mut self) -> io::Result<()> {
         if self.out.is_empty() {
             return Ok(());
@@ -173,7 +182,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Lines<S> {
     }
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin + Send> Dialect for Lines<S> {
+impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, S> {
     type Input = Result<String, Unread>;
 
     fn is_ready(&self) -> bool {
@@ -184,13 +193,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin + Send> Dialect for Lines<S> {
         next_line(&mut self.lines).await
     }
 
-    fn take(&mut self, line: Self::Input, context: &Context) -> Next {
+    fn take(&mut self, line: Self::Input, context: &Context<C>) -> Next {
         let (message, reason) = match line {
             Ok(line) => {
                 let next = self.line(&line, context);
-                let agent = self.client.agent.get();
-                if self.paced.is_none() && agent.is_some_and(|agent| loses_lines(agent)) {
-                    self.paced = Some(PacedLines::new(self.session.pacing(), Instant::now()));
+                if self.paced.is_none()
+                    && let Some(pacing) = self.session.pacing()
+                {
+                    self.paced = Some(PacedLines::new(pacing, Instant::now()));
                 }
                 return next;
             }
@@ -209,7 +219,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin + Send> Dialect for Lines<S> {
         self.session.answer(answer, &mut self.out);
     }
 
-    fn job(&mut self, job: &Arc<Job>, context: &Context) {
+    fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>) {
         match &mut self.paced {
             None => self.session.job(job, context, &mut self.out),
             Some(paced) => {
@@ -221,6 +231,18 @@ impl<S: AsyncRead + AsyncWrite + Unpin + Send> Dialect for Lines<S> {
             }
         }
         self.session.remarks(&mut self.out);
+    }
+
+    fn sends_job_on_retarget(&self) -> bool {
+        self.session.sends_job_on_retarget()
+    }
+
+    fn jobs_withdrawn(&mut self, context: &Context<C>) -> Next {
+        self.session.jobs_withdrawn(context, &mut self.out)
+    }
+
+    fn redirect(&mut self, context: &Context<C>) {
+        self.session.redirect(context, &mut self.out);
     }
 
     fn ping(&mut self) {

@@ -1,5 +1,5 @@
 //! Lines one at a time, for a miner that keeps the first line of each read and loses what came with
-//! it (tnn-miner, since 2026).
+//! it.
 //!
 //! What is written waits here, and a line goes out when the one before it has had time to be read.
 //! Nobody sleeps for it: the connection's task is woken when the next line is due, and does everything
@@ -19,20 +19,13 @@ use tokio::time::Instant;
 /// said to a miner may take memory without bound.
 const OTHERS_MAX: usize = 32;
 
-/// What such a miner needs.
+/// The pace for a miner that keeps only the first line of each read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct LinePacing {
+pub struct LinePacing {
     /// Time in which it has read a line. It is woken by each, but all its threads hash.
-    pub(crate) gap: Duration,
+    pub gap: Duration,
     /// How many bytes it asks for at once, if lines may have blanks at their end.
-    pub(crate) read_bytes: Option<usize>,
-}
-
-/// Whether the miner of this name is such a one.
-pub(crate) fn loses_lines(agent: &str) -> bool {
-    const NAME: &str = "tnn-miner";
-    let begin = agent.get(..NAME.len());
-    begin.is_some_and(|begin| begin.eq_ignore_ascii_case(NAME))
+    pub read_bytes: Option<usize>,
 }
 
 /// Lines that wait for their turn.
@@ -204,16 +197,6 @@ mod tests {
             written.push(String::from_utf8(line.to_vec()).unwrap());
         }
         written
-    }
-
-    #[test]
-    fn the_miner_is_known_by_its_name() {
-        for agent in ["tnn-miner/0.5.1", "TNN-Miner 0.6", "tnn-miner"] {
-            assert!(loses_lines(agent), "{agent}");
-        }
-        for agent in ["", "tnn", "not-tnn-miner", "Rigel/1.23", "tnn-mineé"] {
-            assert!(!loses_lines(agent), "{agent}");
-        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -133,16 +133,27 @@ impl Vardiff {
             self.last_share = now;
         }
         self.tell(now);
+        let (difficulty, stretch) = self.under_load(shortest);
+        self.stretch = stretch.max(1.0);
+        self.job_difficulty = Some(difficulty);
+        self.is_applied = true;
+        difficulty
+    }
+
+    /// Whether a change of the estimate or of the node's load waits for the next job.
+    pub(crate) fn is_outdated(&self, shortest: Duration) -> bool {
+        let is_outdated = |sent| !self.is_applied || sent != self.under_load(shortest).0;
+        self.job_difficulty.is_some_and(is_outdated)
+    }
+
+    /// The difficulty at which shares come every `shortest` at most, and that time in target intervals.
+    fn under_load(&self, shortest: Duration) -> (u64, f64) {
         let stretch = match self.is_load_test() {
             true => 0.0,
             false => shortest.as_secs_f64() / self.interval_s(),
         };
         let floor = ((self.difficulty as f64 * stretch) as u64).min(self.aim.maximum);
-        let difficulty = self.difficulty().max(floor);
-        self.stretch = stretch.max(1.0);
-        self.job_difficulty = Some(difficulty);
-        self.is_applied = true;
-        difficulty
+        (self.difficulty().max(floor), stretch)
     }
 
     /// At difficulty 1 every hash is a share. Load generators rely on keeping it, and get it only where

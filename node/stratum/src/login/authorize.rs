@@ -6,10 +6,10 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use raftpool_coin::Payees;
 use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::is_offered;
-use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_ledger::view::{LedgerView, Worker, scheme_name};
 use tokio::time::Instant;
 
@@ -19,20 +19,19 @@ use crate::abuse::ledger_bans;
 use crate::abuse::newcomers::{Entry, Newcomers};
 use crate::abuse::reputation::Reputation;
 use crate::abuse::shedding::Shedding;
-use crate::client::{Account, Client, Protocol, Visitor};
+use crate::client::{Account, Client, Visitor};
 use crate::dialect::refusal::{Refusal, RefusalKind};
 use crate::difficulty::vardiff::{Aim, Vardiff};
 use crate::login::gatekeeper::{Gatekeeper, Pass};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
-use crate::server::listener::PortOptions;
-use crate::xelis::{Network, canonical_address, integrated_address_problem};
+use crate::server::listener::{PortOptions, Protocol};
 
 const OTHER_ADDRESS: &str = "this connection is authorized for another address";
 
 /// What an authorized miner starts with.
 #[derive(Debug)]
-pub(crate) struct Grant {
+pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
     /// `None`: the ledger does not know the worker. 0: it knows no difficulty of it.
@@ -40,12 +39,12 @@ pub(crate) struct Grant {
     pub(crate) pass: Pass,
     pub(crate) reputation: Arc<Reputation>,
     /// What was taken otherwise than the miner wrote it: sentences for it.
-    pub(crate) remarks: Vec<String>,
+    pub remarks: Vec<String>,
 }
 
 impl Grant {
     /// Lets the miner, who has no account yet, work for it.
-    pub(crate) fn take_effect(self, client: &Client, protocol: Protocol) {
+    pub fn take_effect(self, client: &Client, protocol: Protocol) {
         let _ = client.protocol.set(protocol);
         client
             .is_known
@@ -69,7 +68,7 @@ impl Grant {
 /// Decides about authorize requests.
 pub(crate) struct Authorizer {
     pub(crate) cluster: Arc<dyn Cluster>,
-    pub(crate) network: Network,
+    pub(crate) payees: Arc<dyn Payees>,
     pub(crate) aim: Aim,
     pub(crate) starting_difficulty: u64,
     pub(crate) gatekeeper: Arc<Gatekeeper>,
@@ -228,9 +227,13 @@ impl Authorizer {
         let mut login = username::parse(user, worker, password)
             .map_err(|(kind, problem)| Refusal::unauthorized(problem).of_kind(kind))?;
         login.starting_difficulty = login.starting_difficulty.or(difficulty);
-        let address = canonical_address(&login.address, self.network).map_err(|error| {
-            Refusal::unauthorized(format!("invalid address: {error}")).of_kind(RefusalKind::Address)
-        })?;
+        let address = self
+            .payees
+            .canonical_payee(&login.address)
+            .map_err(|error| {
+                Refusal::unauthorized(format!("invalid address: {error}"))
+                    .of_kind(RefusalKind::Address)
+            })?;
         Ok((login, address))
     }
 
@@ -265,8 +268,9 @@ impl Authorizer {
             })?;
         let settings =
             settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
-        let (pool, is_supported) = (&settings.pool_address, version >= CORRECTIONS_VERSION);
-        if let Some(problem) = integrated_address_problem(address, pool, self.network, is_supported)
+        if let Err(problem) = self
+            .payees
+            .check_payee(address, &settings.pool_address, version)
         {
             return Err(Refusal::unauthorized(problem).of_kind(RefusalKind::Address));
         }

@@ -4,7 +4,7 @@
 const EXPONENT_MAX: usize = 19;
 
 /// The whole part of the number; `None` when it is none, or beyond all bounds.
-pub(crate) fn read(text: &str) -> Option<u64> {
+pub fn read(text: &str) -> Option<u64> {
     let text: String = text
         .chars()
         .filter(|c| !c.is_whitespace() && !"_'\u{2019}".contains(*c))

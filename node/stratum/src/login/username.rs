@@ -18,37 +18,39 @@ use crate::login::referral::code_of_option;
 use crate::login::worker_name::{CHARS_MAX, former_name, without_mail, worker_name};
 
 /// Name of a worker whose miner gave none.
-pub(crate) const DEFAULT_WORKER: &str = "default";
+pub const DEFAULT_WORKER: &str = "default";
 
 /// Most sentences about one login.
 const REMARKS_MAX: usize = 3;
 
 /// What a miner said about itself, before any of it is checked against the chain or the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Login {
+pub struct Login {
     /// Not yet checked.
-    pub(crate) address: String,
-    pub(crate) worker: String,
+    pub address: String,
+    /// The worker's name as it is recorded.
+    pub worker: String,
     /// The name that the worker had before names got marks, when that is another one.
     pub(crate) former_worker: Option<String>,
     /// The worker's difficulty, never adjusted.
-    pub(crate) fixed_difficulty: Option<u64>,
+    pub fixed_difficulty: Option<u64>,
     /// Where adjusting starts.
-    pub(crate) starting_difficulty: Option<u64>,
-    pub(crate) scheme: Option<Scheme>,
+    pub starting_difficulty: Option<u64>,
+    /// The reward scheme that it asked for.
+    pub scheme: Option<Scheme>,
     /// The hash of its token; the token itself is not kept anywhere.
     pub(crate) token_hash: Option<[u8; 32]>,
     /// Not yet checked.
-    pub(crate) referral_code: Option<String>,
+    pub referral_code: Option<String>,
     /// What was taken otherwise than it was written: sentences for the miner.
-    pub(crate) remarks: Vec<String>,
+    pub remarks: Vec<String>,
 }
 
 /// Reads the parameters of an authorize request.
 ///
 /// # Errors
 /// A sentence for the miner, and what it is about.
-pub(crate) fn parse(
+pub fn parse(
     user: &str,
     worker: Option<&str>,
     password: Option<&str>,
@@ -104,7 +106,7 @@ pub(crate) fn parse(
 }
 
 /// The scheme in front of an address, as in `solo:ADDRESS`, and the rest of the user name.
-pub(crate) fn split_scheme(user: &str) -> (Option<Scheme>, &str) {
+pub fn split_scheme(user: &str) -> (Option<Scheme>, &str) {
     let prefixed = user.split_once(':').and_then(|(prefix, rest)| {
         let scheme = scheme_of_name(prefix.trim())?;
         Some((Some(scheme), rest.trim_start()))
@@ -286,12 +288,12 @@ impl Asked {
 }
 
 /// Whether a part of a password with this key asks for a difficulty.
-pub(crate) fn is_difficulty(key: &str) -> bool {
+pub fn is_difficulty(key: &str) -> bool {
     Asked::of(key).is_some()
 }
 
 /// What sets the parts of a password apart.
-pub(crate) fn is_between_parts(c: char) -> bool {
+pub fn is_between_parts(c: char) -> bool {
     c == ',' || c == ';' || c.is_whitespace()
 }
 

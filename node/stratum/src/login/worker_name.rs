@@ -25,7 +25,7 @@ const LOCAL_DOMAINS: [&str; 6] = ["local", "localdomain", "lan", "home", "intern
 /// The name of a rig as its miner wrote it, in the form that is booked: at most 32 letters, digits
 /// and any of `-_.:@`. A name that consists of them is its own form; blanks and what nobody sees are
 /// left out; empty when there is nothing to tell a rig by. A mail address is no part of it.
-pub(crate) fn worker_name(written: &str) -> String {
+pub fn worker_name(written: &str) -> String {
     let seen = |c: &char| c.is_whitespace() || !is_hidden(*c);
     let written: String = written.chars().take(TEXT_CHARS_MAX).filter(seen).collect();
     // Blanks, which addresses on the web write as a plus, set a mail address apart, but they may also

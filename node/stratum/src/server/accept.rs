@@ -7,18 +7,14 @@ use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
-use super::getwork::GetworkDoor;
-use super::http::HttpPort;
 use crate::abuse::connection_limits::Place;
-use crate::client::{Client, Visitor};
-use crate::context::Context;
-use crate::dialect::lines::Lines;
-use crate::server::arrival::{Arrived, Port, STOPPING, TOO_SLOW, Unready};
-use crate::server::listener::{Encryption, Speaks};
+use crate::client::Visitor;
+use crate::coin::Arrival;
+use crate::server::arrival::{Port, STOPPING, Unready};
+use crate::server::listener::Encryption;
 use crate::server::proxy_header;
+use crate::shared::Shared;
 
 /// Pause after the system refused a connection, for instance for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
@@ -28,42 +24,20 @@ const FAREWELL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Takes the connections of one listener.
 #[derive(Clone)]
 pub(super) struct Accept {
-    context: Arc<Context>,
+    shared: Arc<Shared>,
     port: Arc<Port>,
-    /// For the ones who come for a WebSocket.
-    http: Option<HttpPort>,
-    connections: TaskTracker,
-    drain: CancellationToken,
 }
 
 impl Accept {
-    pub(super) fn new(
-        context: Arc<Context>,
-        port: Port,
-        connections: TaskTracker,
-        drain: CancellationToken,
-    ) -> Self {
-        let http = (port.listener.speaks == Speaks::Getwork).then(|| {
-            HttpPort::new(GetworkDoor {
-                context: context.clone(),
-                connections: connections.clone(),
-                drain: drain.clone(),
-                port_options: port.port_options.clone(),
-            })
-        });
-        Self {
-            context,
-            port: Arc::new(port),
-            http,
-            connections,
-            drain,
-        }
+    pub(super) fn new(shared: Arc<Shared>, port: Port) -> Self {
+        let port = Arc::new(port);
+        Self { shared, port }
     }
 
     pub(super) async fn run(self, listener: TcpListener) {
         loop {
             let accepted = tokio::select! {
-                () = self.drain.cancelled() => return,
+                () = self.shared.drain.cancelled() => return,
                 accepted = listener.accept() => accepted,
             };
             match accepted {
@@ -77,7 +51,7 @@ impl Accept {
     }
 
     fn take(&self, stream: TcpStream, remote: SocketAddr) {
-        let limits = &self.context.limits;
+        let limits = &self.shared.limits;
         // A proxy brings many; each is counted once it is known who it is.
         let admitted = match self.port.listener.is_proxy(remote.ip()) {
             true => limits.admit(),
@@ -85,11 +59,12 @@ impl Accept {
         };
         match admitted {
             Ok(place) => {
-                self.connections
+                self.shared
+                    .connections
                     .spawn(self.clone().receive(stream, remote, place));
             }
             Err(refused) => {
-                self.context.count_refused(remote, refused);
+                self.shared.count_refused(remote, refused);
                 self.send_away(stream, refused.message());
             }
         }
@@ -98,11 +73,11 @@ impl Accept {
     /// Tells somebody who is not taken why, in its own language where that can be afforded.
     fn send_away(&self, stream: TcpStream, message: String) {
         let may_be_tls = self.port.listener.encryption != Encryption::Plain;
-        let Some(leave) = may_be_tls.then(|| self.context.farewells.begin()).flatten() else {
+        let Some(leave) = may_be_tls.then(|| self.shared.farewells.begin()).flatten() else {
             return self.port.tell_at_once(&stream, &message);
         };
         let port = self.port.clone();
-        self.connections.spawn(async move {
+        self.shared.connections.spawn(async move {
             let told = port.send_away(stream, &message);
             let _ = tokio::time::timeout(FAREWELL_TIMEOUT, told).await;
             drop(leave);
@@ -116,8 +91,8 @@ impl Accept {
         let hello_until = Instant::now() + self.port.hello;
         let ended = async {
             tokio::select! {
-                () = tokio::time::sleep_until(hello_until) => Unready::new("hello", TOO_SLOW),
-                () = self.drain.cancelled() => Unready::new("drained", STOPPING),
+                () = tokio::time::sleep_until(hello_until) => Unready::new("hello", self.shared.login_timed_out),
+                () = self.shared.drain.cancelled() => Unready::new("drained", STOPPING),
                 dismissed = place.ticket().dismissal.wait() => {
                     Unready::new(dismissed.reason, &dismissed.message)
                 }
@@ -129,50 +104,42 @@ impl Accept {
             Err(rejected) => {
                 // Behind a proxy it is not known yet whose connection this was.
                 if !self.port.listener.is_proxy(socket.ip()) {
-                    self.context.bans.note_garbage(socket.ip(), rejected.reason);
+                    self.shared.bans.note_garbage(socket.ip(), rejected.reason);
                 }
-                self.context.count_disconnect(socket, rejected.reason);
+                self.shared.count_disconnect(socket, rejected.reason);
                 return self.port.tell_rejected(rejected).await;
             }
         };
         if let Err(refused) = place.claim(arrived.remote.ip()) {
-            self.context.count_refused(arrived.remote, refused);
-            let farewell = self.port.listener.speaks.farewell(&refused.message());
+            self.shared.count_refused(arrived.remote, refused);
+            let farewell = self.port.handler.farewell(&refused.message());
             let write = arrived.stream.write_all(&farewell);
             let _ = tokio::time::timeout(FAREWELL_TIMEOUT, write).await;
             return;
         }
         let protection = if arrived.is_encrypted { "tls" } else { "plain" };
-        self.context.metrics.arrivals.of(protection).inc();
-        match &self.http {
-            Some(http) => {
-                let remote = arrived.remote;
-                if let Err(reason) = http.serve(arrived, place, hello_until).await {
-                    self.context.count_disconnect(remote, reason);
-                }
-            }
-            None => self.serve_lines(arrived, place, hello_until).await,
-        }
-    }
-
-    async fn serve_lines(self, arrived: Arrived, place: Place, hello_until: Instant) {
+        self.shared.metrics.arrivals.of(protection).inc();
         let visitor = Visitor {
             remote: arrived.remote,
             is_encrypted: arrived.is_encrypted,
             port_options: self.port.port_options.clone(),
             ticket: place.ticket().clone(),
         };
-        let (speaks, bytes_max) = (self.port.listener.speaks, self.context.line_bytes_max);
-        let open = |client: &Arc<Client>| Lines::new(arrived.stream, client, speaks, bytes_max);
-        self.context
-            .serve_client(visitor, place, self.drain, hello_until, open)
-            .await;
+        let arrival = Arrival {
+            stream: arrived.stream,
+            visitor,
+            place,
+            hello_until,
+        };
+        // A new task, so that the memory of this one is not held for as long as the miner stays.
+        let served = self.port.handler.clone().serve(arrival);
+        self.shared.connections.spawn(served);
     }
 }
 
-impl Context {
+impl Shared {
     /// Notes the end of a connection that was never served.
-    fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
+    pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
         if let Some(problem) = proxy_header::problem_of(reason) {
             self.gatekeeper.note_proxy(remote, problem);
         }

@@ -16,11 +16,12 @@ use tokio_rustls::rustls::{self, ServerConfig};
 use tokio_rustls::server::TlsStream;
 use tokio_util::either::Either;
 
+use crate::coin::Handler;
 use crate::server::listener::{Encryption, Listener, PortOptions};
 use crate::server::proxy_header::{self, UNLISTED};
 
 /// A connection that is ready for lines. TLS is boxed: its state is far larger than a socket.
-pub(crate) type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
+pub type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
 
 /// As many first bytes of a connection as tell what it begins with.
 const BEGIN_BYTES: usize = 12;
@@ -36,8 +37,6 @@ const GOODBYE_WAIT: Duration = Duration::from_millis(500);
 /// How long a connection that is not taken may take to show whether it speaks TLS.
 const FIRST_BYTE_WAIT: Duration = Duration::from_millis(500);
 
-/// What a miner is told that did not say who it is in time.
-pub(crate) const TOO_SLOW: &str = "timed out waiting for subscribe and authorize";
 /// What miners are told when a node is stopped.
 pub(crate) const STOPPING: &str = "this node is shutting down, use another node";
 const WANTS_TLS: &str = "this port requires TLS";
@@ -45,6 +44,7 @@ const WANTS_TLS: &str = "this port requires TLS";
 /// A listening address as its connections see it.
 pub(crate) struct Port {
     pub(crate) listener: Listener,
+    pub(crate) handler: Arc<dyn Handler>,
     pub(crate) port_options: Arc<PortOptions>,
     /// `None`: it has no certificate.
     pub(crate) tls: Option<Arc<ServerConfig>>,
@@ -193,7 +193,7 @@ impl Port {
     fn unasked(&self, is_plain: bool, message: &str) -> Vec<u8> {
         match self.listener.encryption {
             Encryption::Tls if !is_plain => TLS_ACCESS_DENIED.to_vec(),
-            _ => self.listener.speaks.farewell(message).to_vec(),
+            _ => self.handler.farewell(message).to_vec(),
         }
     }
 
@@ -213,7 +213,7 @@ impl Port {
             (Ok(Err(_)), _) => return,
             (Err(_), _) => return self.tell(stream, false, message).await,
         };
-        let farewell = self.listener.speaks.farewell(message);
+        let farewell = self.handler.farewell(message);
         if let Ok(mut stream) = TlsAcceptor::from(config.clone()).accept(stream).await
             && stream.write_all(&farewell).await.is_ok()
         {
@@ -258,8 +258,20 @@ async fn begins_with_tls(stream: &TcpStream) -> Result<bool, &'static str> {
     }
 }
 
+/// Detects the PROXY header of a proxy that the listener does not list, for protocols without lines. Waits
+/// for the first bytes.
+///
+/// # Errors
+/// The reason for [`Context::note_closed`](crate::Context::note_closed), if there is such a header.
+pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), &'static str> {
+    match stream {
+        Stream::Left(stream) if begins_with_proxy_header(stream).await => Err(UNLISTED.reason),
+        _ => Ok(()),
+    }
+}
+
 /// Whether a proxy introduces somebody here. Waits for the first bytes, which proxies send together.
-pub(crate) async fn begins_with_proxy_header(stream: &TcpStream) -> bool {
+async fn begins_with_proxy_header(stream: &TcpStream) -> bool {
     let mut begin = [0; BEGIN_BYTES];
     let seen = stream.peek(&mut begin).await.unwrap_or_default();
     proxy_header::is_header(&begin[..seen])

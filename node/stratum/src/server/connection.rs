@@ -17,12 +17,12 @@ use tokio_util::sync::CancellationToken;
 use crate::abuse::bans::BANNED;
 use crate::abuse::reputation::Banned;
 use crate::client::{Answer, Client};
+use crate::coin::Coin;
 use crate::config::StratumConfig;
 use crate::context::Context;
 use crate::dialect::{Dialect, Next};
-use crate::server::arrival::{STOPPING, TOO_SLOW};
+use crate::server::arrival::STOPPING;
 use crate::server::connected_workers::Listed;
-use crate::xelis::Job;
 
 /// Times of a connection.
 #[derive(Debug, Clone, Copy)]
@@ -53,6 +53,9 @@ const STRANGER_BURST: Duration = Duration::from_secs(5);
 /// Share intervals without input that an honest miner practically never has.
 const IDLE_INTERVALS: u32 = 20;
 
+/// How a connection ends whose node is drained or shut down.
+pub(crate) const DRAINED_REASON: &str = "drained";
+
 /// What wakes a connection's task.
 enum Event<I> {
     Answer(Option<Answer>),
@@ -66,12 +69,12 @@ enum Event<I> {
 }
 
 /// A connection and everything only its task needs.
-pub(crate) struct Connection<D> {
-    context: Arc<Context>,
+pub(crate) struct Connection<C: Coin, D> {
+    context: Arc<Context<C>>,
     client: Arc<Client>,
     dialect: D,
     answers: mpsc::UnboundedReceiver<Answer>,
-    jobs: watch::Receiver<Option<Arc<Job>>>,
+    jobs: watch::Receiver<Option<Arc<C::Job>>>,
     times: Times,
     /// `None` until it is authorized.
     ban: Option<watch::Receiver<Option<Banned>>>,
@@ -85,18 +88,18 @@ pub(crate) struct Connection<D> {
     next_vardiff: Instant,
 }
 
-impl<D: Dialect> Connection<D> {
+impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     pub(crate) fn new(
         dialect: D,
-        context: Arc<Context>,
+        context: Arc<Context<C>>,
         client: Arc<Client>,
         answers: mpsc::UnboundedReceiver<Answer>,
         hello_until: Instant,
     ) -> Self {
         let now = Instant::now();
-        let times = context.times;
+        let times = context.shared.times;
         Self {
-            jobs: context.jobs.subscribe(),
+            jobs: context.coin.subscribe(),
             dialect,
             context,
             client,
@@ -114,7 +117,7 @@ impl<D: Dialect> Connection<D> {
 
     /// Serves the connection to its end and returns why it ended: one of a small set of words.
     pub(crate) async fn serve(mut self, drain: CancellationToken) -> &'static str {
-        let reason = self.run(&drain).await.err().unwrap_or("drained");
+        let reason = self.run(&drain).await.err().unwrap_or(DRAINED_REASON);
         let _ = tokio::time::timeout(self.times.write, self.dialect.close(reason)).await;
         reason
     }
@@ -142,14 +145,14 @@ impl<D: Dialect> Connection<D> {
                     self.welcome_if_ready();
                     next
                 }
-                Event::Job => {
-                    self.send_job();
-                    Next::Continue
-                }
+                Event::Job => match self.send_job() {
+                    true => Next::Continue,
+                    false => self.dialect.jobs_withdrawn(&self.context),
+                },
                 Event::Timer => self.timer(),
                 Event::Banned => return self.banned().await,
             };
-            if self.dialect.needs_job() {
+            if self.dialect.needs_job() || self.has_outdated_target() {
                 self.send_job();
             }
             self.flush().await?;
@@ -171,7 +174,7 @@ impl<D: Dialect> Connection<D> {
             timer.as_mut().reset(due);
         }
         let put_off = Some(self.read_from).filter(|at| *at > self.last_input);
-        let read = read_from(put_off, &mut self.dialect);
+        let read = read_from::<C, D>(put_off, &mut self.dialect);
         tokio::select! {
             biased;
             event = end => event,
@@ -197,9 +200,9 @@ impl<D: Dialect> Connection<D> {
 
     fn welcome_if_ready(&mut self) {
         if self.in_workers.is_none() && self.dialect.is_ready() {
-            let workers = &self.context.metrics.workers;
+            let workers = &self.context.shared.metrics.workers;
             let counted = Counted::new(workers.clone());
-            let listed = self.context.connected_workers.enter(&self.client);
+            let listed = self.context.shared.connected_workers.enter(&self.client);
             self.in_workers = Some((counted, listed));
             self.ban = self.client.reputation.get().map(|one| one.subscribe());
             self.next_vardiff = self.last_input;
@@ -216,17 +219,27 @@ impl<D: Dialect> Connection<D> {
         }
     }
 
-    fn send_job(&mut self) {
-        let job = self.jobs.borrow_and_update().clone();
-        if let Some(job) = job {
-            self.dialect.job(&job, &self.context);
-            self.context.metrics.jobs.inc();
-        }
+    /// Sends the newest job; returns whether there is one.
+    fn send_job(&mut self) -> bool {
+        let Some(job) = self.jobs.borrow_and_update().clone() else {
+            return false;
+        };
+        self.dialect.job(&job, &self.context);
+        self.context.shared.metrics.jobs.inc();
+        true
+    }
+
+    fn has_outdated_target(&self) -> bool {
+        let shortest = &self.context.shared.shortest_interval;
+        // A pending change of the feed is left to its own event, which a withdrawal must not miss.
+        self.dialect.sends_job_on_retarget()
+            && self.client.is_difficulty_outdated(shortest.get())
+            && !self.jobs.has_changed().unwrap_or(true)
     }
 
     /// A miner that does not answer pings sends nothing between its shares.
     fn idle_max(&self) -> Duration {
-        let interval = self.context.shortest_interval.get();
+        let interval = self.context.shared.shortest_interval.get();
         self.times.idle.max(interval * IDLE_INTERVALS)
     }
 
@@ -249,7 +262,7 @@ impl<D: Dialect> Connection<D> {
         }
         if !self.dialect.is_ready() {
             if now >= self.hello_until {
-                self.dialect.last_word(TOO_SLOW);
+                self.dialect.last_word(C::LOGIN_TIMED_OUT);
                 return Next::Close("hello");
             }
             return Next::Continue;
@@ -266,7 +279,7 @@ impl<D: Dialect> Connection<D> {
                 .map_or(now + self.times.ping, |vardiff| vardiff.next_look(now));
             drop(vardiff);
             if has_changed {
-                self.context.reports.note_difficulty(&self.client);
+                self.context.shared.reports.note_difficulty(&self.client);
             }
         }
         Next::Continue
@@ -285,6 +298,9 @@ impl<D: Dialect> Connection<D> {
         let client = self.client.clone();
         let dismissed = client.dismissal().wait().await;
         if self.drain().await.is_ok() {
+            if dismissed.reason == DRAINED_REASON {
+                self.dialect.redirect(&self.context);
+            }
             self.dialect.last_word(&dismissed.message);
             let _ = self.flush().await;
         }
@@ -296,7 +312,7 @@ impl<D: Dialect> Connection<D> {
         self.drain().await?;
         let banned = self.ban.as_ref().and_then(|ban| ban.borrow().clone());
         if let (Some(banned), Some(reputation)) = (banned, self.client.reputation.get()) {
-            let bans = &self.context.bans;
+            let bans = &self.context.shared.bans;
             self.dialect.last_word(&bans.sentence(reputation, &banned));
             self.flush().await?;
         }
@@ -306,6 +322,7 @@ impl<D: Dialect> Connection<D> {
     /// Answers what is under way, and says that this node will not be there any more.
     async fn stop(&mut self) -> Result<(), &'static str> {
         self.drain().await?;
+        self.dialect.redirect(&self.context);
         self.dialect.last_word(STOPPING);
         self.flush().await
     }
@@ -349,7 +366,7 @@ fn burst_ago() -> Instant {
 }
 
 /// Reads, but not before its time. Nothing is lost when it is not waited for to the end.
-async fn read_from<D: Dialect>(at: Option<Instant>, dialect: &mut D) -> D::Input {
+async fn read_from<C: Coin, D: Dialect<C>>(at: Option<Instant>, dialect: &mut D) -> D::Input {
     match at {
         Some(at) => tokio::time::sleep_until(at).await,
         // A buffer full of lines must not keep the thread from other connections (promise P9).

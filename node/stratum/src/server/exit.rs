@@ -9,7 +9,8 @@ use tokio::time::{Instant, MissedTickBehavior};
 use super::StratumServer;
 use crate::abuse::connection_limits::DRAINED;
 use crate::client::Client;
-use crate::context::Context;
+use crate::server::connection::DRAINED_REASON;
+use crate::shared::Shared;
 
 /// Between two looks at who is to go.
 const TICK: Duration = Duration::from_millis(50);
@@ -17,14 +18,14 @@ const TICK: Duration = Duration::from_millis(50);
 /// The way out of a running server. It is to be given up before the server is shut down.
 #[derive(Clone)]
 pub struct MinersExit {
-    context: Arc<Context>,
+    shared: Arc<Shared>,
 }
 
 impl StratumServer {
     /// The way out for miners.
     pub fn exit(&self) -> MinersExit {
         MinersExit {
-            context: self.context.clone(),
+            shared: self.shared.clone(),
         }
     }
 }
@@ -32,28 +33,27 @@ impl StratumServer {
 impl MinersExit {
     /// From now on whoever comes is told to use another node. Miners that are connected go on.
     pub fn close(&self) {
-        self.context.limits.set_drained(true);
+        self.shared.limits.set_drained(true);
     }
 
     /// Lets miners in again.
     pub fn open(&self) {
-        self.context.limits.set_drained(false);
+        self.shared.limits.set_drained(false);
     }
 
     /// Open connections.
     pub fn connections(&self) -> usize {
-        self.context.limits.open()
+        self.shared.limits.open()
     }
 
     /// Has every connection answer what is under way, say why, and close: one after the other,
     /// evenly over a time, so that the other nodes are not stormed. Ends when all are gone, which
     /// for the last ones takes as long as what they have under way.
     ///
-    /// No miner is told where to go: none that is known understands such a hint, and each has the
-    /// pool's name or a list of pools to come back to.
+    /// A protocol that can redirect its miners does so in [`Dialect::redirect`](crate::Dialect::redirect).
     pub async fn let_go(&self, over: Duration) {
         let started = Instant::now();
-        let mut staying: VecDeque<_> = self.context.clients_in_order().into();
+        let mut staying: VecDeque<_> = self.shared.clients_in_order().into();
         let all = staying.len();
         let mut ticks = tokio::time::interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -69,7 +69,7 @@ impl MinersExit {
                 continue;
             }
             // Some were on their way in when the server closed.
-            for client in self.context.clients_in_order() {
+            for client in self.shared.clients_in_order() {
                 dismiss(&client);
             }
             if self.connections() == 0 {
@@ -80,7 +80,9 @@ impl MinersExit {
 }
 
 fn dismiss(client: &Client) {
-    client.dismissal().dismiss("drained", DRAINED.to_owned());
+    client
+        .dismissal()
+        .dismiss(DRAINED_REASON, DRAINED.to_owned());
 }
 
 /// How many of `all` must have been told to go after some time.

@@ -1,17 +1,10 @@
 //! Where miners connect, and what they get there.
 
+use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::time::Duration;
 
-use bytes::BytesMut;
 use ipnet::IpNet;
 use raftpool_ledger::command::Scheme;
-
-use crate::dialect::stratum::protocol::{self, Level};
-use crate::dialect::xatum;
-
-/// Longest time from a connection to the handshake of Xatum.
-const XATUM_HELLO: Duration = Duration::from_secs(5);
 
 /// Whether a listener speaks TLS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -25,43 +18,30 @@ pub enum Encryption {
     Both,
 }
 
-/// What miners speak on a listener.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Speaks {
-    /// Stratum, or Xatum when a miner's first line is one of Xatum.
-    #[default]
-    Stratum,
-    /// Xatum alone, with the short patience it asks for.
-    Xatum,
-    /// The daemon's getwork WebSocket, at `/getwork/{address}/{worker}`.
-    Getwork,
-}
+/// The name of a mining protocol. Each coin decides which ones it has and what they mean.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct Protocol(&'static str);
 
-impl Speaks {
-    /// How long a miner may take to say who it is, where that is less than elsewhere.
-    pub(crate) fn hello_max(self) -> Option<Duration> {
-        match self {
-            Self::Xatum => Some(XATUM_HELLO),
-            Self::Stratum | Self::Getwork => None,
-        }
+impl Protocol {
+    /// The coin's usual protocol of JSON lines.
+    pub const STRATUM: Self = Self("stratum");
+
+    /// The protocol with this name, in lower case.
+    pub const fn new(name: &'static str) -> Self {
+        Self(name)
     }
 
-    /// What is said to a miner that cannot be served and may have said nothing yet.
-    pub(crate) fn farewell(self, message: &str) -> BytesMut {
-        let mut out = BytesMut::new();
-        match self {
-            Self::Stratum => protocol::write_print(&mut out, Level::Error, message),
-            Self::Xatum => xatum::write_farewell(&mut out, message),
-            Self::Getwork => out.extend_from_slice(
-                format!(
-                    "HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain; charset=utf-8\r\n\
-                     content-length: {}\r\nconnection: close\r\n\r\n{message}",
-                    message.len()
-                )
-                .as_bytes(),
-            ),
-        }
-        out
+    /// Its name as the API and the configuration spell it.
+    pub fn name(self) -> &'static str {
+        self.0
+    }
+}
+
+/// Capitalized, as the log spells it.
+impl fmt::Debug for Protocol {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (first, rest) = self.0.split_at_checked(1).unwrap_or(("", self.0));
+        write!(f, "{}{rest}", first.to_ascii_uppercase())
     }
 }
 
@@ -71,7 +51,7 @@ pub struct Listener {
     /// Where to listen; port 0 takes a free one.
     pub address: SocketAddr,
     /// What is spoken on it.
-    pub speaks: Speaks,
+    pub speaks: Protocol,
     /// Whether it speaks TLS; anything but plain needs a certificate.
     pub encryption: Encryption,
     /// Proxies that say in a PROXY protocol v2 header whom they bring. Who comes from one of these
@@ -90,7 +70,7 @@ impl Listener {
     pub fn plain(address: SocketAddr) -> Self {
         Self {
             address,
-            speaks: Speaks::Stratum,
+            speaks: Protocol::STRATUM,
             encryption: Encryption::Plain,
             proxied_from: Vec::new(),
             starting_difficulty: None,

@@ -7,15 +7,15 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::StratumConfig;
-use crate::context::Context;
 use crate::difficulty::load::{Demand, Regulator};
+use crate::shared::Shared;
 
 const TICK: Duration = Duration::from_secs(1);
 /// What remains of the shown utilization after a tick.
 const UTILIZATION_MEMORY: f64 = 0.8;
 
 pub(super) struct Regulation {
-    context: Arc<Context>,
+    shared: Arc<Shared>,
     regulator: Regulator,
     threads: usize,
     target: Duration,
@@ -24,10 +24,10 @@ pub(super) struct Regulation {
 }
 
 impl Regulation {
-    pub(super) fn new(context: Arc<Context>, config: &StratumConfig) -> Self {
+    pub(super) fn new(shared: Arc<Shared>, config: &StratumConfig) -> Self {
         let longest = Duration::from_millis(config.share_interval_max_ms);
         Self {
-            context,
+            shared,
             regulator: Regulator::new(config.verifier_threads, longest),
             threads: config.verifier_threads,
             target: Duration::from_millis(config.target_share_interval_ms),
@@ -37,23 +37,23 @@ impl Regulation {
 
     pub(super) async fn run(mut self, drain: CancellationToken) {
         let mut last = Instant::now();
-        let shown = self.context.metrics.load.share_interval.clone();
+        let shown = self.shared.metrics.load.share_interval.clone();
         shown.set(self.target.as_secs_f64());
         while drain.run_until_cancelled(sleep(TICK)).await.is_some() {
             let now = Instant::now();
             let passed_s = (now - std::mem::replace(&mut last, now)).as_secs_f64();
             self.measure(passed_s);
             let interval = self.regulator.decide(&self.demands(now), passed_s);
-            if interval != self.context.shortest_interval.get() {
+            if interval != self.shared.shortest_interval.get() {
                 tracing::info!(?interval, "minimum share interval changed");
-                self.context.shortest_interval.set(interval);
+                self.shared.shortest_interval.set(interval);
                 shown.set(interval.max(self.target).as_secs_f64());
             }
         }
     }
 
     fn measure(&mut self, passed_s: f64) {
-        let metrics = &self.context.metrics;
+        let metrics = &self.shared.metrics;
         let time = &metrics.hash_time;
         let hashed = (time.get_sample_count(), time.get_sample_sum());
         let before = std::mem::replace(&mut self.hashed, hashed);
@@ -68,7 +68,7 @@ impl Regulation {
 
     /// Workers with bad shares are left out: they are served last, and must not raise the others.
     fn demands(&self, now: Instant) -> Vec<Demand> {
-        let clients: Vec<_> = self.context.clients.lock().values().cloned().collect();
+        let clients: Vec<_> = self.shared.clients.lock().values().cloned().collect();
         let demands = clients.iter().filter_map(|client| {
             let demand = client.vardiff.lock().as_mut()?.demand(now)?;
             client.reputation.get()?.is_trusted().then_some(demand)

@@ -5,62 +5,89 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
 
 use crate::abuse::connection_limits::{Place, Refused};
 use crate::client::{Client, Visitor};
+use crate::coin::{Arrival, Coin};
 use crate::context::Context;
 use crate::dialect::Dialect;
+use crate::dialect::lines::{LineSession, Lines};
 use crate::server::connection::Connection;
+use crate::shared::Shared;
 
 /// How a connection ends whose task ends without saying why.
 const PANICKED: &str = "panic";
 
-impl Context {
+impl Shared {
     /// Notes that a connection is not taken.
-    pub(super) fn count_refused(&self, remote: SocketAddr, refused: Refused) {
+    pub(crate) fn count_refused(&self, remote: SocketAddr, refused: Refused) {
         self.metrics.connections_refused.of(refused.label()).inc();
         if matches!(refused, Refused::Banned { .. }) {
             self.metrics.abuse.banned_refusals.of("ip").inc();
         }
         tracing::debug!(%remote, reason = refused.label(), "connection rejected");
     }
+}
 
-    /// Serves one connection to its end; `open` makes the dialect of its miner, who has until
-    /// `hello_until` to say who it is.
-    pub(super) async fn serve_client<D: Dialect>(
+impl<C: Coin> Context<C> {
+    /// Serves a connection of a line protocol to its end; `open` creates its session.
+    pub async fn serve_lines(
+        self: Arc<Self>,
+        arrival: Arrival,
+        open: fn(Arc<Client>, &Self) -> Box<dyn LineSession<C>>,
+    ) {
+        let Arrival {
+            stream,
+            visitor,
+            place,
+            hello_until,
+        } = arrival;
+        let context = self.clone();
+        let lines = move |client: &Arc<Client>| {
+            let session = open(client.clone(), &context);
+            Lines::new(
+                stream,
+                client.clone(),
+                session,
+                context.shared.line_bytes_max,
+            )
+        };
+        self.serve(visitor, place, hello_until, lines).await;
+    }
+
+    /// Serves one connection to its end; `open` creates the dialect of its miner, who has until
+    /// `hello_until` to log in.
+    pub async fn serve<D: Dialect<C>>(
         self: Arc<Self>,
         visitor: Visitor,
         place: Place,
-        drain: CancellationToken,
         hello_until: Instant,
         open: impl FnOnce(&Arc<Client>) -> D,
     ) {
-        let number = self.extra_nonces.draw();
+        let (shared, number) = (&self.shared, self.unique_number());
         tracing::debug!(connection = number, remote = %visitor.remote, "connected");
-        self.metrics.connections.inc();
-        let extra_nonce = self.extra_nonces.numbered(number);
+        shared.metrics.connections.inc();
         let remote = visitor.remote;
-        let (client, answers) = Client::new(number, visitor, self.clock.now_ms(), extra_nonce);
-        self.clients.lock().insert(number, client.clone());
+        let (client, answers) = Client::new(number, visitor, shared.clock.now_ms());
+        shared.clients.lock().insert(number, client.clone());
         // Everything about the connection goes with its task, also when the task panics.
         let mut guard = Registered {
-            context: self.clone(),
+            shared: shared.clone(),
             client: client.clone(),
             reason: PANICKED,
             _place: place,
         };
         let dialect = open(&client);
         let connection = Connection::new(dialect, self.clone(), client, answers, hello_until);
-        guard.reason = connection.serve(drain).await;
+        guard.reason = connection.serve(shared.drain.clone()).await;
         if guard.client.account.get().is_none() {
-            self.bans.note_garbage(remote.ip(), guard.reason);
+            shared.bans.note_garbage(remote.ip(), guard.reason);
         }
     }
 }
 
 struct Registered {
-    context: Arc<Context>,
+    shared: Arc<Shared>,
     client: Arc<Client>,
     /// Why the connection ends.
     reason: &'static str,
@@ -69,11 +96,11 @@ struct Registered {
 
 impl Drop for Registered {
     fn drop(&mut self) {
-        let (context, client, reason) = (&self.context, &self.client, self.reason);
-        context.clients.lock().remove(&client.id);
-        context.bans.note_left(client);
-        context.metrics.connections.dec();
-        context.metrics.disconnects.of(reason).inc();
+        let (shared, client, reason) = (&self.shared, &self.client, self.reason);
+        shared.clients.lock().remove(&client.id);
+        shared.bans.note_left(client);
+        shared.metrics.connections.dec();
+        shared.metrics.disconnects.of(reason).inc();
         if reason == PANICKED {
             tracing::error!(connection = client.id, remote = %client.visitor.remote, "a connection \
                 task panicked");
@@ -90,24 +117,23 @@ mod tests {
     use super::*;
     use crate::client::Answer;
     use crate::dialect::Next;
-    use crate::testing;
-    use crate::xelis::Job;
+    use crate::testing::{self, TestCoin, TestJob};
 
     /// A dialect that is ready at once and panics at its first input.
     struct Broken;
 
-    impl Dialect for Broken {
+    impl Dialect<TestCoin> for Broken {
         type Input = ();
 
         fn is_ready(&self) -> bool {
             true
         }
         async fn read(&mut self) {}
-        fn take(&mut self, (): (), _: &Context) -> Next {
+        fn take(&mut self, (): (), _: &Context<TestCoin>) -> Next {
             panic!("made to panic by the test");
         }
         fn answer(&mut self, _: Answer) {}
-        fn job(&mut self, _: &Arc<Job>, _: &Context) {}
+        fn job(&mut self, _: &Arc<TestJob>, _: &Context<TestCoin>) {}
         fn ping(&mut self) {}
         fn last_word(&mut self, _: &str) {}
         async fn flush(&mut self) -> io::Result<()> {
@@ -118,22 +144,16 @@ mod tests {
 
     #[tokio::test]
     async fn a_connection_whose_task_panics_leaves_nothing_behind() {
-        let server = testing::server().await;
-        let context = server.context.clone();
-        let place = context
-            .limits
-            .admit_from([127, 0, 0, 1].into())
-            .ok()
-            .unwrap();
-        let (drain, now) = (CancellationToken::new(), Instant::now());
+        let (_server, context) = testing::server().await;
+        let (visitor, place) = context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
         let served = context
             .clone()
-            .serve_client(testing::visitor(), place, drain, now, |_| Broken);
+            .serve(visitor, place, Instant::now(), |_| Broken);
         assert!(tokio::spawn(served).await.unwrap_err().is_panic());
-        let metrics = &context.metrics;
+        let metrics = &context.shared.metrics;
         assert_eq!((metrics.workers.get(), metrics.connections.get()), (0, 0));
-        assert_eq!(context.limits.open(), 0);
-        assert!(context.clients.lock().is_empty());
+        assert_eq!(context.shared.limits.open(), 0);
+        assert!(context.shared.clients.lock().is_empty());
         let ended = metrics.disconnects.of(PANICKED).get();
         assert_eq!(ended, 1);
     }

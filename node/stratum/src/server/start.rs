@@ -1,16 +1,15 @@
-//! Starting: the one place that knows all parts, the chain's included.
+//! Starting: the one place that knows all parts.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_chain::{Address, MiningDaemon, Network, Template};
+use raftpool_coin::Payees;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -27,6 +26,7 @@ use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::newcomers::Newcomers;
 use crate::abuse::shedding::Shedding;
+use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
 use crate::difficulty::load::ShortestInterval;
@@ -35,14 +35,13 @@ use crate::error::StratumError;
 use crate::login::authorize::Authorizer;
 use crate::login::gatekeeper::Gatekeeper;
 use crate::metrics::Metrics;
-use crate::share::Share;
 use crate::share::answers::Answers;
 use crate::share::blocks::FoundBlocks;
 use crate::share::credit::{Batcher, Limits};
 use crate::share::proposer::Proposer;
 use crate::share::reports::Reports;
-use crate::share::verify::{Bounds, Validator, Verifier, Verify};
-use crate::xelis::{self, BlockSubmitter, ExtraNonces, Hasher, JobBoard, Pace};
+use crate::share::verify::{Bounds, Task, Validator, Verifier, Verify};
+use crate::shared::Shared;
 
 /// Names this process among all processes of the cluster, ever.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,26 +53,28 @@ pub struct NodeIdentity {
     pub epoch: u64,
 }
 
-/// What the server works with.
+impl NodeIdentity {
+    /// Sets this process's job names apart from those of other nodes and earlier starts.
+    pub fn tag(self) -> u32 {
+        let mut name = [0; 16];
+        name[..8].copy_from_slice(&self.node_id.to_be_bytes());
+        name[8..].copy_from_slice(&self.epoch.to_be_bytes());
+        let hash = blake3::hash(&name);
+        let [a, b, c, d, ..] = *hash.as_bytes();
+        u32::from_be_bytes([a, b, c, d])
+    }
+}
+
+/// What the server works with, whatever its coin.
 pub struct StratumParts {
-    /// Where shares and blocks are booked and workers looked up.
+    /// Where shares and blocks are booked and workers looked up: the handle of the server's coin.
     pub cluster: Arc<dyn Cluster>,
     /// Wall clock, for the times in commands.
     pub clock: Arc<dyn Clock>,
-    /// Where found blocks go; its `submit_block` reaches every daemon.
-    pub daemons: Arc<dyn MiningDaemon>,
-    /// The newest template; `None` until there is one.
-    pub templates: watch::Receiver<Option<Arc<Template>>>,
-    /// Where metrics are registered, once.
+    /// Where metrics are registered. Each server needs a registry of its own.
     pub registry: prometheus::Registry,
     /// This process.
     pub identity: NodeIdentity,
-    /// Random; keys the MAC in extra nonces.
-    pub extra_nonce_key: [u8; 32],
-    /// The address blocks pay to.
-    pub pool_address: Address,
-    /// The network miners' addresses must belong to.
-    pub network: Network,
 }
 
 impl StratumServer {
@@ -81,48 +82,45 @@ impl StratumServer {
     ///
     /// # Errors
     /// When a setting cannot work, an address is taken, or threads or metrics are refused.
-    pub async fn start(config: StratumConfig, parts: StratumParts) -> Result<Self, StratumError> {
+    pub async fn start<C: Coin>(
+        config: StratumConfig,
+        parts: StratumParts,
+        coin: Arc<C>,
+    ) -> Result<Self, StratumError> {
         config.check()?;
         let listeners = listen(&config.listeners).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
-        let ports = open_ports(&config)?;
-        let (stop, drain) = (CancellationToken::new(), CancellationToken::new());
-        let blocks = TaskTracker::new();
-        let (context, batcher, ban_proposer) = build(&config, &parts, blocks.clone())?;
-        let pace = Pace {
-            refresh: Duration::from_millis(config.job_refresh_ms),
-            same_tips: Duration::from_millis(config.same_tips_interval_ms),
-        };
-        let jobs = &context.jobs;
-        let jobs = xelis::follow(jobs, parts.templates, parts.daemons, pace, &stop);
+        let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
+        let (context, batcher, ban_proposer) = build(&config, &parts, coin, blocks.clone())?;
+        let ports = open_ports(&config, &context)?;
+        let jobs = context.coin.run(stop.clone());
 
-        let connections = TaskTracker::new();
+        let shared = context.shared.clone();
+        let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
         for ((listener, address), port) in listeners.into_iter().zip(ports) {
             let Listener {
                 speaks, encryption, ..
             } = port.listener;
             tracing::info!(%address, ?speaks, ?encryption, "listening for miners");
-            let (connections, drain) = (connections.clone(), drain.clone());
-            let accept = Accept::new(context.clone(), port, connections.clone(), drain);
+            let accept = Accept::new(shared.clone(), port);
             connections.spawn(accept.run(listener));
         }
-        connections.spawn(upkeep::forget_idle(context.clone(), drain.clone()));
-        connections.spawn(Regulation::new(context.clone(), &config).run(drain.clone()));
-        connections.spawn(tokens::watch(context.clone(), drain.clone()));
+        connections.spawn(upkeep::forget_idle(shared.clone(), drain.clone()));
+        connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
+        connections.spawn(tokens::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
-            let metrics = context.metrics.clone();
+            let metrics = shared.metrics.clone();
             tokio::spawn(upkeep::follow_certificate(certificate, metrics))
         });
         Ok(Self {
+            shared,
             context,
             addresses,
             jobs: tokio::spawn(jobs),
             batcher: tokio::spawn(batcher.run(stop.clone())),
-            _on_drop: [drain.clone().drop_guard(), stop.clone().drop_guard()],
-            drain,
+            _on_drop: [drain.drop_guard(), stop.clone().drop_guard()],
             stop,
-            connections,
             blocks,
             certificate,
             drain_time: Duration::from_millis(config.drain_ms),
@@ -141,40 +139,41 @@ async fn listen(wanted: &[Listener]) -> Result<Vec<(TcpListener, SocketAddr)>, S
     Ok(listeners)
 }
 
-fn open_ports(config: &StratumConfig) -> Result<Vec<Port>, StratumError> {
+fn open_ports<C: Coin>(
+    config: &StratumConfig,
+    context: &Arc<Context<C>>,
+) -> Result<Vec<Port>, StratumError> {
     let tls = config.certificate.as_ref();
     let tls = tls.map(|certificate| certificate.server_config());
     let tls = tls.transpose().map_err(StratumError::Tls)?;
-    let port = |listener: &Listener| Port {
-        port_options: Arc::new(listener.port_options()),
-        listener: listener.clone(),
-        tls: tls.clone(),
-        hello: config.hello(listener.speaks),
+    let port = |listener: &Listener| {
+        let Listener {
+            address, speaks, ..
+        } = listener;
+        let handler = C::handler(context, *speaks).ok_or_else(|| StratumError::InvalidConfig {
+            setting: "listeners",
+            problem: format!("of {address}: this coin does not support {}", speaks.name()),
+        })?;
+        Ok(Port {
+            port_options: Arc::new(listener.port_options()),
+            listener: listener.clone(),
+            tls: tls.clone(),
+            hello: config.hello(handler.hello_max()),
+            handler,
+        })
     };
-    Ok(config.listeners.iter().map(port).collect())
-}
-
-/// Sets this process's job names apart from those of other nodes and earlier starts.
-fn process_tag(identity: NodeIdentity) -> u32 {
-    let mut name = [0; 16];
-    name[..8].copy_from_slice(&identity.node_id.to_be_bytes());
-    name[8..].copy_from_slice(&identity.epoch.to_be_bytes());
-    let hash = blake3::hash(&name);
-    let [a, b, c, d, ..] = *hash.as_bytes();
-    u32::from_be_bytes([a, b, c, d])
+    config.listeners.iter().map(port).collect()
 }
 
 /// Makes all parts and ties them together; the batcher and the proposer are still to be run.
-fn build(
+fn build<C: Coin>(
     config: &StratumConfig,
     parts: &StratumParts,
+    coin: Arc<C>,
     blocks: TaskTracker,
-) -> Result<(Arc<Context>, Batcher, BanProposer), StratumError> {
-    let NodeIdentity { node_id, epoch } = parts.identity;
-    let extra_nonces = ExtraNonces::new(parts.extra_nonce_key, node_id, epoch)?;
+) -> Result<(Arc<Context<C>>, Batcher, BanProposer), StratumError> {
+    let node_id = parts.identity.node_id;
     let metrics = Metrics::register(&parts.registry)?;
-    let miner_key = *parts.pool_address.public_key();
-    let jobs = Arc::new(JobBoard::new(process_tag(parts.identity), miner_key));
     let proposer = Proposer {
         cluster: parts.cluster.clone(),
         clock: parts.clock.clone(),
@@ -194,16 +193,17 @@ fn build(
         bans: bans.clone(),
         grace_heights: config.grace_heights,
     });
-    let (validator, batcher) = build_validator(config, parts, proposer, &answers, &jobs, blocks);
+    let (validator, batcher) = build_validator(config, parts, proposer, &answers, &coin, blocks);
     let load = Arc::<AtomicUsize>::default();
     let verifier = start_verifier(config, &metrics, &load, &validator)?;
-    let context = Arc::new(Context {
+    let shared = Arc::new(Shared {
         cluster: parts.cluster.clone(),
         clock: parts.clock.clone(),
-        authorizer: build_authorizer(config, parts, &gatekeeper, &answers, load),
+        authorizer: build_authorizer(config, parts, coin.clone(), &gatekeeper, &answers, load),
         metrics,
-        jobs,
-        extra_nonces,
+        drain: CancellationToken::new(),
+        connections: TaskTracker::new(),
+        next_number: AtomicU64::new(1),
         clients: Mutex::default(),
         connected_workers: Arc::default(),
         limits,
@@ -211,16 +211,21 @@ fn build(
         gatekeeper,
         bans,
         newcomers,
-        verifier,
         shortest_interval: ShortestInterval::default(),
-        validator,
         answers,
         reports,
         times: Times::of(config),
+        login_timed_out: C::LOGIN_TIMED_OUT,
         line_bytes_max: config.line_bytes_max,
         malformed_lines_max: config.malformed_lines_max,
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
+    });
+    let context = Arc::new(Context {
+        shared,
+        coin,
+        verifier,
+        validator,
     });
     Ok((context, batcher, ban_proposer))
 }
@@ -228,13 +233,14 @@ fn build(
 fn build_authorizer(
     config: &StratumConfig,
     parts: &StratumParts,
+    payees: Arc<dyn Payees>,
     gatekeeper: &Arc<Gatekeeper>,
     answers: &Answers,
     load: Arc<AtomicUsize>,
 ) -> Authorizer {
     Authorizer {
         cluster: parts.cluster.clone(),
-        network: parts.network,
+        payees,
         aim: Aim {
             interval_ms: config.target_share_interval_ms,
             minimum: config.minimum_difficulty,
@@ -252,14 +258,14 @@ fn build_authorizer(
     }
 }
 
-fn build_validator(
+fn build_validator<C: Coin>(
     config: &StratumConfig,
     parts: &StratumParts,
     proposer: Proposer,
     answers: &Arc<Answers>,
-    jobs: &Arc<JobBoard>,
+    coin: &Arc<C>,
     block_tasks: TaskTracker,
-) -> (Arc<Validator>, Batcher) {
+) -> (Arc<Validator<C>>, Batcher) {
     let limits = Limits {
         queue_max: config.credit_queue_max,
         linger: Duration::from_millis(config.batch_linger_ms),
@@ -272,10 +278,6 @@ fn build_validator(
     let epoch = parts.identity.epoch;
     let (credit, batcher) = Batcher::new(limits, proposer.clone(), answers.clone(), epoch);
     let blocks = Arc::new(FoundBlocks {
-        submitter: Arc::new(BlockSubmitter {
-            daemons: parts.daemons.clone(),
-            submissions: answers.metrics.block_submissions.clone(),
-        }),
         proposer,
         answers: answers.clone(),
         no_quorum_wait: config.no_quorum_wait(),
@@ -286,24 +288,26 @@ fn build_validator(
         answers: answers.clone(),
         credit,
         blocks,
-        jobs: jobs.clone(),
+        coin: coin.clone(),
         checks_difficulty: config.verification != Verification::CostOnly,
     });
     (validator, batcher)
 }
 
-fn start_verifier(
+fn start_verifier<C: Coin>(
     config: &StratumConfig,
     metrics: &Metrics,
     load: &Arc<AtomicUsize>,
-    validator: &Arc<Validator>,
-) -> Result<Option<Verifier<Share>>, StratumError> {
+    validator: &Arc<Validator<C>>,
+) -> Result<Option<Verifier<Task<C>>>, StratumError> {
     if config.verification == Verification::WithoutHashing {
         return Ok(None);
     }
     let validator = validator.clone();
-    let verify: Verify<Share> =
-        Arc::new(move |hasher: &mut Hasher, share| validator.verify(hasher, share));
+    let verify: Verify<Task<C>> = Arc::new(move || {
+        let (validator, mut hasher) = (validator.clone(), validator.coin.new_hasher());
+        Box::new(move |task| validator.verify(&mut hasher, task))
+    });
     let bounds = Bounds {
         queue_max: config.verification_queue_max,
         per_source_max: config.unverified_shares_per_ip_max,

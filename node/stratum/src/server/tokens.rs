@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::client::Client;
-use crate::context::Context;
+use crate::shared::Shared;
 
 /// How often it is asked whether tokens changed.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
@@ -24,7 +24,7 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 const REASON: &str = "token";
 
 /// Closes connections whose token has ended, until the server drains.
-pub(super) async fn watch(context: Arc<Context>, drain: CancellationToken) {
+pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
     let mut interval = tokio::time::interval(CHANGE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut known_index = None;
@@ -35,13 +35,13 @@ pub(super) async fn watch(context: Arc<Context>, drain: CancellationToken) {
             _ = interval.tick() => {}
         }
         // A ledger that cannot be read stops the node elsewhere, and changes nothing here.
-        let Some(index) = changed_index(&context) else {
+        let Some(index) = changed_index(&shared) else {
             continue;
         };
         if known_index == Some(index) && Instant::now() < next_look {
             continue;
         }
-        let looking = context.clone();
+        let looking = shared.clone();
         let looked = tokio::task::spawn_blocking(move || look(&looking, index));
         if let Err(error) = looked.await {
             tracing::error!(%error, "cannot check for expired or revoked tokens");
@@ -52,8 +52,8 @@ pub(super) async fn watch(context: Arc<Context>, drain: CancellationToken) {
     }
 }
 
-fn changed_index(context: &Context) -> Option<u64> {
-    let cluster = &*context.cluster;
+fn changed_index(shared: &Shared) -> Option<u64> {
+    let cluster = &*shared.cluster;
     cluster::read(cluster, |state| {
         LedgerView::new(state).tokens_changed_index()
     })
@@ -61,10 +61,10 @@ fn changed_index(context: &Context) -> Option<u64> {
 }
 
 /// Looks at every connection once; tokens were last changed at `index` or later.
-fn look(context: &Context, index: u64) {
-    let now_ms = context.clock.now_ms();
+fn look(shared: &Shared, index: u64) {
+    let now_ms = shared.clock.now_ms();
     let mut outdated: HashMap<Arc<str>, Vec<Arc<Client>>> = HashMap::new();
-    for client in context.clients.lock().values() {
+    for client in shared.clients.lock().values() {
         let (Some(account), Some(pass)) = (client.account.get(), client.pass.get()) else {
             continue;
         };
@@ -76,13 +76,13 @@ fn look(context: &Context, index: u64) {
         }
     }
     for (address, clients) in &outdated {
-        check(context, address, clients, now_ms);
+        check(shared, address, clients, now_ms);
     }
 }
 
 /// Asks the gate of one address about those who mine to it.
-fn check(context: &Context, address: &str, clients: &[Arc<Client>], now_ms: u64) {
-    let cluster = &*context.cluster;
+fn check(shared: &Shared, address: &str, clients: &[Arc<Client>], now_ms: u64) {
+    let cluster = &*shared.cluster;
     let query = cluster::read(cluster, |state| {
         let view = LedgerView::new(state);
         Ok((view.gate(address)?, view.tokens_changed_index()?))

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::certificate::ServerCertificate;
-use crate::context::Context;
 use crate::metrics::Metrics;
+use crate::shared::Shared;
 
 /// How often addresses that came long ago are forgotten.
 const FORGET_INTERVAL: Duration = Duration::from_secs(10);
@@ -15,16 +15,16 @@ const FORGET_INTERVAL: Duration = Duration::from_secs(10);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Keeps the memory of who came bounded by who came lately.
-pub(super) async fn forget_idle(context: Arc<Context>, drain: CancellationToken) {
+pub(super) async fn forget_idle(shared: Arc<Shared>, drain: CancellationToken) {
     let mut interval = tokio::time::interval(FORGET_INTERVAL);
     loop {
         tokio::select! {
             () = drain.cancelled() => return,
             _ = interval.tick() => {
-                context.limits.forget_idle();
-                context.gatekeeper.forget_idle();
-                context.bans.forget();
-                context.newcomers.forget(context.clock.now_ms());
+                shared.limits.forget_idle();
+                shared.gatekeeper.forget_idle();
+                shared.bans.forget();
+                shared.newcomers.forget(shared.clock.now_ms());
             }
         }
     }

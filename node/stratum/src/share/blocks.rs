@@ -4,9 +4,11 @@
 //! share that found it are then recorded in one log entry, proposed until it is stored; the ledger
 //! knows blocks by their hash, so doing it twice changes nothing.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_coin::FoundBlock;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{RecordBlock, RejectReason};
@@ -16,11 +18,19 @@ use tokio_util::task::TaskTracker;
 use super::Share;
 use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
-use crate::xelis::{Block, BlockHash, BlockSubmitter};
+
+/// Shown in hexadecimal.
+#[derive(Clone, Copy)]
+struct BlockHash([u8; 32]);
+
+impl fmt::Display for BlockHash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&hex::encode(self.0))
+    }
+}
 
 /// The way of found blocks.
 pub(crate) struct FoundBlocks {
-    pub(crate) submitter: Arc<BlockSubmitter>,
     pub(crate) proposer: Proposer,
     pub(crate) answers: Arc<Answers>,
     pub(crate) no_quorum_wait: Duration,
@@ -31,12 +41,9 @@ pub(crate) struct FoundBlocks {
 
 impl FoundBlocks {
     /// Takes a share that meets the block target. Returns at once.
-    pub(crate) fn found(self: &Arc<Self>, share: Share) {
-        let block = Block::new(&share.job, &share.work);
-        let hash = block.hash;
-        let submitter = self.submitter.clone();
-        self.tasks
-            .spawn_on(async move { submitter.submit(block).await }, &self.runtime);
+    pub(crate) fn found(self: &Arc<Self>, share: Share, block: FoundBlock) {
+        let hash = BlockHash(block.hash);
+        self.tasks.spawn_on(block.submission, &self.runtime);
 
         self.answers.metrics.blocks_found.inc();
         let account = share.client.account.get();
@@ -44,7 +51,7 @@ impl FoundBlocks {
             block = %hash,
             height = share.job.height(),
             heights_late = share.heights_late,
-            difficulty = %share.job.network_difficulty(),
+            difficulty = %block.difficulty,
             miner = account.map(|account| &*account.address),
             worker = account.map(|account| &*account.worker),
             "block found"

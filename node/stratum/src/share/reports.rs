@@ -157,7 +157,7 @@ mod tests {
     use crate::testing;
 
     fn client() -> Arc<Client> {
-        let (client, _) = Client::new(1, testing::visitor(), 0, [0; 32]);
+        let (client, _) = Client::new(1, testing::visitor(), 0);
         let account = Account {
             address: "xet:a".into(),
             worker: "rig".into(),

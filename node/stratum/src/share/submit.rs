@@ -15,17 +15,19 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use raftpool_coin::Job;
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
 use tokio::time::Instant;
 
 use super::Share;
 use super::answers::{Answers, DUPLICATE, low_difficulty};
+use super::verify::Task;
 use crate::client::Client;
+use crate::coin::Coin;
 use crate::context::Context;
+use crate::dialect::json::RequestId;
 use crate::dialect::refusal::Refusal;
-use crate::dialect::stratum::protocol::Id;
-use crate::xelis::{Job, Work};
 
 /// Accepted shares remembered for one connection, over all jobs that are still known.
 const CREDITED_MAX: usize = 65_536;
@@ -33,28 +35,29 @@ const CREDITED_MAX: usize = 65_536;
 const REFUSED_MAX: usize = 1_024;
 
 /// A share as its dialect understood it: for a job that was sent to this miner.
-pub(crate) struct SubmittedShare {
+pub struct SubmittedShare<C: Coin> {
     /// What its answer is given with.
-    pub(crate) id: Id,
-    pub(crate) job: Arc<Job>,
+    pub id: RequestId,
+    /// The job that it was found for.
+    pub job: Arc<C::Job>,
     /// What the miner hashed.
-    pub(crate) work: Work,
-    /// What the miner was asked for.
-    pub(crate) difficulty: u64,
+    pub work: C::Work,
+    /// The difficulty that this work was sent with. It must be fixed before the miner can know the hash.
+    pub difficulty: u64,
 }
 
-impl Context {
+impl<C: Coin> Context<C> {
     /// Sends a share on its way.
     ///
     /// # Errors
     /// What the miner is told when the share fails a cheap check; otherwise its answer comes out
-    /// of the client's channel.
-    pub(crate) fn submit(
+    /// of [`Dialect::answer`](crate::Dialect::answer).
+    pub fn submit(
         &self,
         client: &Arc<Client>,
-        submitted: SubmittedShare,
+        submitted: SubmittedShare<C>,
     ) -> Result<(), Refusal> {
-        let answers = &self.answers;
+        let answers = &self.shared.answers;
         let refusal = |reason, message: String| Err(answers.refusal(client, reason, message));
         let SubmittedShare {
             id,
@@ -62,10 +65,10 @@ impl Context {
             work,
             difficulty,
         } = submitted;
-        let key = ShareKey::of(&job, &work);
+        let key = ShareKey::new(job.number(), C::fingerprint(&work));
         {
             let mut seen_shares = client.seen_shares.lock();
-            seen_shares.forget_jobs_before(self.jobs.oldest_number());
+            seen_shares.forget_jobs_before(self.coin.oldest_job_number());
             let result = seen_shares.find(key);
             let is_under_way = seen_shares.is_under_way(key);
             let has_room = seen_shares.has_room();
@@ -78,13 +81,13 @@ impl Context {
                 return Err(answers.refusal_without_fault(client, reason, DUPLICATE));
             }
             if let Some(result) = result {
-                let heights_late = self.jobs.heights_late(&job);
+                let heights_late = self.coin.heights_late(&job);
                 let (reason, message) = result.repeated(difficulty, heights_late, answers);
                 return refusal(reason, message);
             }
-            if !has_room || client.shares_in_flight() >= self.shares_in_flight_max {
+            if !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max {
                 client.note_unverified(difficulty);
-                let refused = &self.metrics.abuse.verification_refused;
+                let refused = &self.shared.metrics.abuse.verification_refused;
                 refused.of("connection").inc();
                 let message = "overloaded: too many pending shares, this share was not checked";
                 return refusal(RejectReason::Overloaded, message.into());
@@ -92,27 +95,27 @@ impl Context {
         }
         client.seen_shares.lock().begin(key);
         client.in_flight.fetch_add(1, Ordering::Relaxed);
-        self.verify(Share {
+        let share = Share {
             client: client.clone(),
             answers: answers.clone(),
             id: Some(id),
-            heights_late: self.jobs.heights_late(&job),
-            job,
-            work,
+            heights_late: self.coin.heights_late(&job),
+            job: job.clone(),
             key,
             difficulty,
-            received_at_ms: self.clock.now_ms(),
+            received_at_ms: self.shared.clock.now_ms(),
             waiting_since: Instant::now(),
-        });
+        };
+        self.verify(Task { share, job, work });
         Ok(())
     }
 
-    fn verify(&self, share: Share) {
+    fn verify(&self, task: Task<C>) {
         match &self.verifier {
-            None => self.validator.trust(share),
+            None => self.validator.trust(task.share, &task.job),
             Some(verifier) => {
-                if let Some((share, crowded)) = verifier.push(share.lane(), share) {
-                    self.validator.refuse_crowded(share, crowded);
+                if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {
+                    self.validator.refuse_crowded(task.share, crowded);
                 }
             }
         }
@@ -127,8 +130,7 @@ pub(crate) struct ShareKey {
 }
 
 impl ShareKey {
-    pub(crate) fn of(job: &Job, work: &Work) -> Self {
-        let (job, work) = (job.number, work.fingerprint());
+    pub(crate) fn new(job: u64, work: u128) -> Self {
         Self { job, work }
     }
 }

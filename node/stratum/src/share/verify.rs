@@ -1,7 +1,7 @@
 //! Hashing shares, and what a hash says about its share.
 //!
 //! The threads that hash are the pool's scarcest resource and its widest attack surface. They are
-//! threads of the operating system, each with its own scratchpad, apart from the network runtime.
+//! threads of the operating system, each with its own hasher, apart from the network runtime.
 //! What they work on waits in a [`FairQueue`]; whoever fills it pays for it (promise P9, tried by
 //! `fair_queue` and by `a_flood_does_not_keep_others_from_their_answers`).
 
@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 
 use parking_lot::{Condvar, Mutex};
+use raftpool_coin::{HashError, Mining};
 use raftpool_ledger::command::RejectReason;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -21,16 +22,20 @@ use super::blocks::FoundBlocks;
 use super::fair_queue::{FairQueue, Lane, Pushed};
 use crate::error::StratumError;
 use crate::metrics::{Metrics, level};
-use crate::xelis::{self, Hasher, JobBoard};
 
 const BUSY: &str = "the pool is busy, the share was not checked";
 const BUSY_FOR_ADDRESS: &str =
     "overloaded: too many pending shares from this IP address, this share was not checked";
-const FORSAKEN: &str =
-    "stale share: the pool has lost contact with its daemons, and its latest job is too old";
 
-/// What the threads do with a task, each with its own hasher; must not block.
-pub(crate) type Verify<T> = Arc<dyn Fn(&mut Hasher, T) + Send + Sync>;
+/// Creates what one thread does with each task. It runs on that thread, which thereby owns its hasher.
+pub(crate) type Verify<T> = Arc<dyn Fn() -> Box<dyn FnMut(T)> + Send + Sync>;
+
+/// A share with what its coin needs to verify it.
+pub(crate) struct Task<C: Mining> {
+    pub(crate) share: Share,
+    pub(crate) job: Arc<C::Job>,
+    pub(crate) work: C::Work,
+}
 
 /// Bounds of the queue.
 #[derive(Debug, Clone, Copy)]
@@ -147,16 +152,15 @@ impl<T> Drop for Verifier<T> {
 
 impl<T> Shared<T> {
     fn run(&self) {
-        let mut hasher = Hasher::new();
+        let mut verify = (self.verify)();
         while let Some((task, queued)) = self.next() {
             self.metrics
                 .verification_wait
                 .observe(queued.elapsed().as_secs_f64());
-            let verify = AssertUnwindSafe(|| (self.verify)(&mut hasher, task));
-            if catch_unwind(verify).is_err() {
+            if catch_unwind(AssertUnwindSafe(|| verify(task))).is_err() {
                 // A share must never take a verifier with it; dropping it has it answered.
                 tracing::error!("a verifier panicked on a share; the share was dropped");
-                hasher = Hasher::new();
+                verify = (self.verify)();
             }
         }
     }
@@ -181,63 +185,70 @@ impl<T> Shared<T> {
     }
 }
 
-/// Says what comes of shares. Runs on the verifier's threads; nothing in it blocks.
-pub(crate) struct Validator {
+/// Says what comes of shares. Runs on the verifier's threads; only hashing blocks.
+pub(crate) struct Validator<C> {
     pub(crate) answers: Arc<Answers>,
     pub(crate) credit: mpsc::Sender<Share>,
     pub(crate) blocks: Arc<FoundBlocks>,
-    pub(crate) jobs: Arc<JobBoard>,
+    pub(crate) coin: Arc<C>,
     /// False in load tests alone.
     pub(crate) checks_difficulty: bool,
 }
 
-impl Validator {
+impl<C: Mining> Validator<C> {
     /// Hashes a share and sends it on.
-    pub(crate) fn verify(&self, hasher: &mut Hasher, share: Share) {
-        let started = std::time::Instant::now();
-        let hash = hasher.hash(&share.job, &share.work);
-        let hash_time = &self.answers.metrics.hash_time;
-        hash_time.observe(started.elapsed().as_secs_f64());
-        self.validate(share, hash);
+    pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) {
+        let (metrics, started) = (&self.answers.metrics, std::time::Instant::now());
+        let hashed = C::hash(hasher, &task.job, &task.work);
+        // A failure says nothing about the node's capacity, which is derived from this histogram.
+        if !matches!(hashed, Err(HashError::Unavailable(_))) {
+            metrics.hash_time.observe(started.elapsed().as_secs_f64());
+        }
+        match hashed {
+            Ok(hash) => self.validate(task, &hash),
+            Err(HashError::Invalid(message)) => {
+                self.refuse_for_good(task.share, RejectReason::Malformed, message);
+            }
+            Err(HashError::Unavailable(message)) => {
+                metrics.abuse.verification_refused.of("hasher").inc();
+                self.refuse_for_now(task.share, RejectReason::Overloaded, message);
+            }
+        }
     }
 
     /// A block first, whatever else is wrong with it; then difficulty; then age. Garbage on an old
     /// job costs as much to see through as any other, so its age must be no excuse for it.
-    fn validate(&self, share: Share, hash: Option<[u8; 32]>) {
-        let Some(hash) = hash else {
-            return self.refuse_for_good(
-                share,
-                RejectReason::Malformed,
-                "the work has no valid hash",
-            );
-        };
-        if share.job.is_block(&hash) {
+    fn validate(&self, Task { share, job, work }: Task<C>, hash: &[u8; 32]) {
+        if self.coin.is_block(&job, hash) {
             if let Some(share) = self.remember(share) {
-                self.blocks.found(share);
+                let submissions = self.answers.metrics.block_submissions.clone();
+                let count = Box::new(move |result: &'static str| submissions.of(result).inc());
+                self.blocks
+                    .found(share, self.coin.block(&job, &work, count));
             }
             return;
         }
-        if self.checks_difficulty && !xelis::meets(&hash, share.difficulty) {
+        if self.checks_difficulty && !C::meets(hash, share.difficulty) {
             tracing::debug!(
                 connection = share.client.id,
                 wanted = share.difficulty,
-                achieved = %xelis::difficulty_of(&hash),
+                achieved = %C::difficulty_of(hash),
                 "difficulty too low"
             );
             let message = low_difficulty(share.difficulty);
             return self.refuse_for_good(share, RejectReason::LowDifficulty, message);
         }
-        self.trust(share);
+        self.trust(share, &job);
     }
 
     /// Takes it that a share meets its difficulty: it was seen, or is believed for measuring.
-    pub(crate) fn trust(&self, share: Share) {
+    pub(crate) fn trust(&self, share: Share, job: &C::Job) {
         if share.heights_late > self.answers.grace_heights {
             let message = self.answers.stale(share.heights_late);
             return self.refuse_for_good(share, RejectReason::Stale, message);
         }
-        if self.jobs.is_forsaken() {
-            return self.refuse_for_now(share, RejectReason::Stale, FORSAKEN);
+        if let Some(message) = self.coin.withdrawal(job) {
+            return self.refuse_for_now(share, RejectReason::Stale, message);
         }
         if let Some(share) = self.remember(share)
             && let Err(no_room) = self.credit.try_send(share)
@@ -295,40 +306,35 @@ impl Validator {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
-    use crate::testing;
-    use crate::xelis::Work;
-    use crate::xelis::testing::SILENCE_MAX;
+    use crate::testing::{self, WITHDRAWN};
 
-    #[tokio::test(start_paused = true)]
-    async fn work_on_a_job_that_no_daemon_renews_is_not_paid_for_ever() {
-        let server = testing::server().await;
-        let context = server.context();
-        let (client, mut answers) = testing::client(context);
-        context.jobs.note_template();
-        tokio::time::advance(SILENCE_MAX + Duration::from_secs(1)).await;
-        let share = testing::share(context, &client, 0);
-        let key = share.key;
+    #[tokio::test]
+    async fn work_on_a_withdrawn_job_is_not_paid_and_not_remembered() {
+        let (_server, context) = testing::server().await;
+        let (client, mut answers) = testing::client(&context);
+        context.coin.withdraw();
+        let task = testing::task(&context, &client, 0);
+        let key = task.share.key;
         client.seen_shares.lock().begin(key);
-        context.validator.trust(share);
+        context.validator.trust(task.share, &task.job);
         let answer = answers.recv().await.unwrap();
-        assert_eq!(answer.result.unwrap_err().message, FORSAKEN);
+        assert_eq!(answer.result.unwrap_err().message, WITHDRAWN);
         let seen_shares = client.seen_shares.lock();
         assert!(!seen_shares.is_under_way(key) && seen_shares.find(key).is_none());
     }
 
     #[test]
-    fn a_panic_costs_its_own_task_and_what_is_queued_is_hashed() {
-        let job = xelis::testing::job(&JobBoard::new(0, [0; 32]));
-        let work = Work::from_hex(&"00".repeat(112)).unwrap();
+    fn a_panic_costs_its_own_task_and_its_hasher_and_what_is_queued_is_hashed() {
         let done = Arc::new(Mutex::new(Vec::new()));
         let sink = done.clone();
-        let verify: Verify<u64> = Arc::new(move |hasher: &mut Hasher, task| {
-            let hash = hasher.hash(&job, &work).unwrap();
-            assert_ne!(task, 1, "made to panic by the test");
-            sink.lock().push((task, hex::encode(hash)));
+        let verify: Verify<u64> = Arc::new(move || {
+            let (sink, mut hashes) = (sink.clone(), 0);
+            Box::new(move |task| {
+                hashes += 1;
+                assert_ne!(task, 1, "made to panic by the test");
+                sink.lock().push((task, hashes));
+            })
         });
         let metrics = testing::metrics();
         let bounds = Bounds {
@@ -347,8 +353,6 @@ mod tests {
         }
         verifier.stop();
         verifier.join();
-        // The official vector of 112 zero bytes.
-        let zeros = "69ac67285efd5ca22afc05c4ecee5bda169de4e9ef08fa39d4a6798494cd67a3";
-        assert_eq!(*done.lock(), [0, 2, 3].map(|task| (task, zeros.to_owned())));
+        assert_eq!(*done.lock(), [(0, 1), (2, 1), (3, 2)]);
     }
 }

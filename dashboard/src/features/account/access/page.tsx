@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { type Key, type KeyKind, revokeKey, securityQuery } from "@/api/account-security";
+import { forCoin, pageUrl } from "@/lib/coin";
 import { settings } from "@/lib/messages";
 import { access as words } from "@/lib/messages/account";
 import { isInForce } from "@/lib/token";
@@ -48,14 +49,14 @@ function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
         <div className="flex flex-col gap-4">
           <p>{settings.made.once}</p>
           <CopyLine
-            text={kind === "links" ? `${location.origin}/account/shared#${secret}` : `${secret}`}
+            text={kind === "links" ? pageUrl(`/account/shared#${secret}`) : `${secret}`}
             label={words[kind].copy}
             wrap
           />
           {kind === "tokens" && (
             <Step title={words.example}>
               <CopyLine
-                text={`curl -H 'authorization: Bearer ${secret}' ${location.origin}/api/v1/account/addresses`}
+                text={`curl -H 'authorization: Bearer ${secret}' ${location.origin}${forCoin("/api/v1/account/addresses")}`}
                 label={words.copyExample}
                 wrap
               />

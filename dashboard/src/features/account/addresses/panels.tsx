@@ -1,11 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
-import { addressesQuery, followAddress } from "@/api/account";
-import { useAction } from "@/api/action";
+import { addressesQuery } from "@/api/account";
 import { useIsReadOnly } from "@/api/private";
 import { followed as words } from "@/lib/messages/account";
-import { Form } from "@/ui/form";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { useAddressField } from "../fields";
 import { AddressTable } from "./table";
 
 /** The addresses of an account, one by one. */
@@ -23,23 +20,6 @@ export function AddressesPanel() {
           )
         }
       </Loaded>
-    </Panel>
-  );
-}
-
-export function FollowPanel() {
-  const field = useAddressField(words.field, words.addHint);
-  const action = useAction(followAddress, { onDone: field.clear });
-  const submit = () => {
-    const address = field.take();
-    if (address === null) action.reset();
-    else action.run(address);
-  };
-  return (
-    <Panel title={words.add}>
-      <Form action={action} submit={words.follow} onSubmit={submit} className="max-w-[40rem]">
-        {field.element}
-      </Form>
     </Panel>
   );
 }

@@ -4,8 +4,8 @@ import { lazy, Suspense, useState } from "react";
 import { type FollowedAddress, removeAddress } from "@/api/account";
 import { usePrice } from "@/api/price";
 import { shortAddress } from "@/lib/address";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { followed as words } from "@/lib/messages/account";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
@@ -90,7 +90,7 @@ function Figures({ address, is_owned, miner }: FollowedAddress) {
       </td>
       <td data-label={columns.balance} data-align="right">
         <span>
-          {`${formatXel(miner?.balance_atomic, { digits: 4 })} ${units.xel}`}
+          {`${formatAmount(miner?.balance_atomic, { digits: 4 })} ${coin.symbol}`}
           <Fiat atomic={miner?.balance_atomic} price={price} className="block" />
           {pending && <span className="block text-[0.82rem] text-muted">{pending}</span>}
         </span>

@@ -13,7 +13,7 @@ import { CreditsTable } from "@/ui/incentives/credits-table";
 import { StandingSections } from "@/ui/incentives/standing";
 import { Empty, Loaded, Panel } from "@/ui/panel";
 import { AddressLink } from "@/ui/pool/address";
-import { Xel } from "@/ui/pool/xel";
+import { Amount } from "@/ui/pool/amount";
 import { type ColumnOf, Rows } from "@/ui/rows";
 import { AddressChoice } from "./address-choice";
 import { ReferredPanel } from "./referred";
@@ -24,7 +24,7 @@ const COLUMNS: ColumnOf<Owned>[] = [
   { name: tiers.address, cell: ({ address }) => <AddressLink address={address} /> },
   { name: tiers.rebate, isNumber: true, cell: ({ rebate_bps }) => formatBasisPoints(rebate_bps) },
   { name: tiers.fee, isNumber: true, cell: ({ fee }) => formatFee(fee.effective_fee) },
-  { name: tiers.open, isNumber: true, cell: (owned) => <Xel atomic={owned.open_fees_atomic} /> },
+  { name: tiers.open, isNumber: true, cell: (owned) => <Amount atomic={owned.open_fees_atomic} /> },
 ];
 
 /** What the addresses of an account get back together, and its referrals in both directions. */

@@ -4,8 +4,9 @@ import { accountQuery } from "@/api/account";
 import { type AccountIncentives, choosePayee, commissionsQuery } from "@/api/account-incentives";
 import { useAction } from "@/api/action";
 import { useIncentives } from "@/api/incentives";
-import { formatXel } from "@/lib/amount";
-import { settings, units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin, pageUrl } from "@/lib/coin";
+import { common } from "@/lib/messages";
 import { credits, referral as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount } from "@/lib/number";
 import { formatDay } from "@/lib/time";
@@ -14,7 +15,7 @@ import { CopyLine } from "@/ui/copy";
 import { Form, Note } from "@/ui/form";
 import { Empty, Panel } from "@/ui/panel";
 import { AddressLink } from "@/ui/pool/address";
-import { Xel } from "@/ui/pool/xel";
+import { Amount } from "@/ui/pool/amount";
 import { PagedRows } from "@/ui/rows";
 import { Section } from "@/ui/section";
 import { Stat } from "@/ui/stat";
@@ -41,8 +42,8 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
               <Stat label={words.came} value={formatCount(referrer.referred)} />
               <Stat
                 label={words.earned}
-                value={formatXel(referrer.earned_atomic)}
-                unit={units.xel}
+                value={formatAmount(referrer.earned_atomic)}
+                unit={coin.symbol}
               />
             </dl>
           )}
@@ -66,7 +67,7 @@ function Code({ code }: { code: string }) {
   return (
     <div className="min-w-0">
       <p className="mb-1 text-sm font-medium">{words.link}</p>
-      <CopyLine text={`${location.origin}/start?ref=${code}`} label={words.link} wrap />
+      <CopyLine text={pageUrl(`/start?ref=${code}`)} label={words.link} wrap />
       <p className="mt-4 mb-1 text-sm font-medium">{words.code}</p>
       <CopyLine text={code} label={words.code} wrap />
       <p className="mt-4 text-sm text-muted">{words.howItWorks(code)}</p>
@@ -90,9 +91,7 @@ function PayeeForm({ payee }: { payee: string | undefined }) {
       kind={payee ? "plain" : "primary"}
       submit={payee ? words.change : words.make}
       onSubmit={() => action.run(value)}
-      beside={
-        <span role="status">{isSaved && <State tone="good">{settings.change.saved}</State>}</span>
-      }
+      beside={<span role="status">{isSaved && <State tone="good">{common.saved}</State>}</span>}
     >
       <AddressChoice
         label={words.payee}
@@ -117,7 +116,7 @@ function Commissions() {
           {
             name: credits.commission,
             isNumber: true,
-            cell: (one) => <Xel atomic={one.amount_atomic} />,
+            cell: (one) => <Amount atomic={one.amount_atomic} />,
           },
         ]}
         empty={<Empty title={words.noCommission} />}

@@ -1,5 +1,6 @@
 import type { Earnings } from "@/api/groups";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { LOCALE } from "@/lib/locale";
 import { groups } from "@/lib/messages/groups";
 import { Loaded, type Loading, Panel } from "@/ui/panel";
@@ -49,7 +50,7 @@ function Line({ name, atomic }: { name: string; atomic: string | bigint }) {
   return (
     <div className="flex justify-between gap-4 py-1.5 last:font-semibold">
       <dt>{name}</dt>
-      <dd>{`${formatXel(atomic, { digits: 4 })} XEL`}</dd>
+      <dd>{`${formatAmount(atomic, { digits: 4 })} ${coin.symbol}`}</dd>
     </div>
   );
 }

@@ -2,6 +2,7 @@ import { Plus } from "lucide-react";
 import { useState } from "react";
 import { useAction } from "@/api/action";
 import { type Group, PREFIXES_MAX, saveGroup } from "@/api/groups";
+import { shortAddress } from "@/lib/address";
 import { groups } from "@/lib/messages/groups";
 import { Button } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
@@ -65,7 +66,10 @@ export function GroupForm({ group, onDone }: { group?: Group; onDone: () => void
 }
 
 function PrefixLine({ line, onChange }: { line: Line; onChange: (line: Line) => void }) {
-  const hasSeveral = useAddresses().length > 1;
+  const addresses = useAddresses();
+  // Groups span all coins, so a prefix can be restricted to an address that this page does not list.
+  const [foreign] = useState(addresses.includes(line.address) ? "" : line.address);
+  const hasSeveral = addresses.length > 1 || foreign !== "";
   return (
     <div className="grid auto-cols-fr grid-flow-col gap-2">
       <TextField
@@ -84,6 +88,11 @@ function PrefixLine({ line, onChange }: { line: Line; onChange: (line: Line) => 
         >
           <option value="">{groups.allAddresses}</option>
           <AddressOptions />
+          {foreign && (
+            <option value={foreign} translate="no">
+              {shortAddress(foreign)}
+            </option>
+          )}
         </SelectField>
       )}
     </div>

@@ -1,7 +1,9 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { useCoins } from "@/api/coins";
 import { type Contact, contactsQuery, type Notice, noticesQuery } from "@/api/notices";
 import { shortAddress } from "@/lib/address";
-import { formatXel } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
+import { type Coin, DEFAULT_COIN } from "@/lib/coin";
 import { notices } from "@/lib/messages/notices";
 import { formatCount } from "@/lib/number";
 import { State } from "@/ui/badge";
@@ -54,18 +56,21 @@ export function HistoryPanel() {
   );
 }
 
-function aboutOf({ subjects, more, amount_atomic }: Notice): string {
+function aboutOf({ subjects, more, amount_atomic, coin }: Notice, coins: readonly Coin[]): string {
   const names = subjects.map(
     ({ name, worker, text, address }) =>
       name || worker || text || (address && shortAddress(address)),
   );
-  const amount = amount_atomic && `${formatXel(amount_atomic)} XEL`;
+  // The history has the notifications of all coins, whichever the page shows.
+  const of = coin ? coins.find(({ name }) => name === coin) : DEFAULT_COIN;
+  const amount = amount_atomic && of && `${formatAmount(amount_atomic, { of })} ${of.symbol}`;
   return [amount, ...new Set(names), more > 0 && words.more(formatCount(more))]
     .filter(Boolean)
     .join(", ");
 }
 
 function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
+  const coins = useCoins();
   const { state, way, tries, due_at_ms } = notice;
   const to = contacts.find(({ id }) => id === notice.contact)?.to;
   const why = [tries > 1 && words.tries(tries), notice.words].filter(Boolean).join(": ");
@@ -75,7 +80,7 @@ function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
         {kindName(notice.kind)}
       </td>
       <td data-label={columns.about} translate="no" className="[overflow-wrap:anywhere]">
-        {aboutOf(notice)}
+        {aboutOf(notice, coins)}
       </td>
       <td data-label={columns.to} translate="no" className="[overflow-wrap:anywhere]">
         {to ?? (way && notices.ways[way].name)}

@@ -6,15 +6,18 @@ import { useInvitation } from "@/api/invitation";
 import { useIsReadOnly } from "@/api/private";
 import { overview as words } from "@/lib/messages/overview";
 import { preloadable } from "@/lib/preload";
-import { AddressesPanel, FollowPanel } from "../addresses/panels";
+import { AddressesPanel } from "../addresses/panels";
 import { useAddresses } from "../groups/addresses";
 import { EarningsPanel } from "../groups/earnings-panel";
 import { AccountChart } from "./chart";
+import { OtherCoins } from "./other-coins";
 import { RecentPayouts } from "./payouts";
 import { Totals } from "./totals";
 
 // Few visitors have a referral code.
 const Invited = lazy(preloadable(() => import("../addresses/invited")));
+// It comes last, so nothing moves when it arrives.
+const FollowPanel = lazy(preloadable(() => import("../addresses/follow-panel")));
 
 /** The first page of an account: all its addresses together, and then one by one. */
 export default function OverviewPage() {
@@ -26,6 +29,7 @@ export default function OverviewPage() {
   return (
     <>
       <Suspense>{isInvited && !isReadOnly && <Invited />}</Suspense>
+      <OtherCoins />
       {hasAddresses && (
         <>
           {!query.isLoadingError && <Totals items={query.data?.items} />}
@@ -37,7 +41,7 @@ export default function OverviewPage() {
         </>
       )}
       <AddressesPanel />
-      {!isReadOnly && <FollowPanel />}
+      <Suspense>{!isReadOnly && <FollowPanel />}</Suspense>
     </>
   );
 }

@@ -2,12 +2,12 @@ import { useQuery } from "@tanstack/react-query";
 import { accountPayoutsQuery } from "@/api/account-overview";
 import { useLinks } from "@/api/links";
 import type { MinerPayout } from "@/api/types";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { overview as words } from "@/lib/messages/overview";
 import { Empty, Loaded, Panel } from "@/ui/panel";
 import { Hash } from "@/ui/pool/hash";
-import { PayoutState } from "@/ui/pool/payouts-table";
+import { PayoutState } from "@/ui/pool/payout-state";
 import { When } from "@/ui/when";
 
 /** As many as fit beside a week of earnings. */
@@ -40,7 +40,7 @@ function Row({ payout, transfer_atomic }: MinerPayout) {
     <li className="py-1.5">
       <div className="flex flex-wrap items-center justify-between gap-x-4">
         <span className="font-medium">
-          {formatXel(transfer_atomic, { digits: 4 })} {units.xel}
+          {formatAmount(transfer_atomic, { digits: 4 })} {coin.symbol}
         </span>
         <PayoutState payout={payout} />
       </div>

@@ -1,6 +1,6 @@
 import type { FollowedAddress } from "@/api/account";
-import { formatXel } from "@/lib/amount";
-import { units } from "@/lib/messages";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { overview as words } from "@/lib/messages/overview";
 import { formatCount, hashrate } from "@/lib/number";
 import { fundsOf } from "@/ui/pool/funds";
@@ -30,8 +30,8 @@ export function Totals({ items }: { items: FollowedAddress[] | undefined }) {
         paid,
         {
           label: words.estimate,
-          value: miners && formatXel(estimateOf(miners), { digits: 4 }),
-          unit: units.xel,
+          value: miners && formatAmount(estimateOf(miners), { digits: 4 }),
+          unit: coin.symbol,
         },
       ]}
     />

@@ -1,5 +1,5 @@
 import { CircleHelp } from "lucide-react";
-import { settings as words } from "@/lib/messages";
+import { common, settings as words } from "@/lib/messages";
 import { State } from "@/ui/badge";
 import type { Change } from "./change";
 
@@ -16,7 +16,7 @@ export function ChangeNote({
       {change.state === "saving" && (
         <span className="text-sm text-muted">{words.change.saving}</span>
       )}
-      {change.state === "saved" && <State tone="good">{words.change.saved}</State>}
+      {change.state === "saved" && <State tone="good">{common.saved}</State>}
       {change.state === "unknown" && (
         <p className="flex items-start gap-2 text-sm text-warn">
           <CircleHelp size={16} aria-hidden className="mt-0.5 shrink-0" />

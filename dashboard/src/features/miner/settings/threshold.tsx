@@ -2,7 +2,7 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { payoutsQuery, poolQuery } from "@/api/queries";
-import { formatXel, parseAtomic, parseXel, plainXel } from "@/lib/amount";
+import { formatAmount, parseAtomic, parseAmount, plainAmount } from "@/lib/amount";
 import { feeOfPayee, feePart } from "@/lib/fee";
 import { numbers, settings as words } from "@/lib/messages";
 import { formatPercent } from "@/lib/number";
@@ -30,8 +30,8 @@ export function ThresholdSection({
   );
   const own = parseAtomic(settings.payout_threshold_atomic);
   const minimum = parseAtomic(settings.pool_payout_threshold_atomic) ?? 0n;
-  const text = typed ?? plainXel(own ?? minimum);
-  const read = parseXel(text);
+  const text = typed ?? plainAmount(own ?? minimum);
+  const read = parseAmount(text);
   const amount = typeof read === "bigint" ? read : null;
   const fee = useFeeWords(amount);
   const problem = problemOf(read, minimum);
@@ -39,7 +39,7 @@ export function ThresholdSection({
     event.preventDefault();
     if (amount !== null && problem === undefined) change.send(amount.toString());
   };
-  const inForce = own === null ? threshold.pool(formatXel(minimum)) : threshold.own(formatXel(own));
+  const inForce = own === null ? threshold.pool(formatAmount(minimum)) : threshold.own(formatAmount(own));
   return (
     <Section title={threshold.title} text={threshold.text}>
       <form onSubmit={submit} noValidate className="flex flex-col items-start gap-3">
@@ -69,10 +69,10 @@ export function ThresholdSection({
   );
 }
 
-function problemOf(read: ReturnType<typeof parseXel>, minimum: bigint): string | undefined {
+function problemOf(read: ReturnType<typeof parseAmount>, minimum: bigint): string | undefined {
   if (read === null) return words.threshold.bad;
   if (typeof read !== "bigint") return numbers.twoReadings(...read);
-  return read < minimum ? words.threshold.low(formatXel(minimum)) : undefined;
+  return read < minimum ? words.threshold.low(formatAmount(minimum)) : undefined;
 }
 
 /** What the network takes of such a payout, where it can be told from those that were made. */

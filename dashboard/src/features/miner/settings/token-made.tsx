@@ -1,6 +1,6 @@
 import type { MadeToken } from "@/api/ownership";
+import { useCoinPart } from "@/lib/coin-part";
 import { settings as words } from "@/lib/messages";
-import { getworkName } from "@/lib/token";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
@@ -14,6 +14,7 @@ export function TokenMade({
   made: (MadeToken & { worker: string | null }) | null;
   onDone: () => void;
 }) {
+  const asWorker = useCoinPart("miners")?.tokenAsWorker;
   return (
     <Dialog open={made !== null} onClose={onDone} title={words.made.title}>
       {made && (
@@ -23,13 +24,15 @@ export function TokenMade({
             <CopyLine text={made.token} label={words.made.copyPassword} wrap />
             <p className="mt-1 text-sm text-muted">{words.made.passwordHint}</p>
           </Step>
-          <Step title={words.made.getwork}>
-            <CopyLine
-              text={getworkName(made.worker, made.token)}
-              label={words.made.copyGetwork}
-              wrap
-            />
-          </Step>
+          {asWorker && (
+            <Step title={asWorker.title}>
+              <CopyLine
+                text={asWorker.name(made.worker, made.token)}
+                label={asWorker.copyLabel}
+                wrap
+              />
+            </Step>
+          )}
           <Button kind="primary" className="self-end" onClick={onDone}>
             {words.made.done}
           </Button>

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../account";
 import { counted } from "./plural";
@@ -42,8 +43,9 @@ export const entry = {
     secured: "Аккаунт защищён. Войдите с новым паролем.",
   },
   register: "Регистрация",
-  registerIntro:
-    "Почта и кошелёк не нужны. Майнеры по-прежнему подключаются с вашим адресом XELIS.",
+  get registerIntro() {
+    return `Почта и кошелёк не нужны. Майнеры по-прежнему подключаются с вашим адресом ${coin.display_name}.`;
+  },
   registerClosed: "Регистрация сейчас закрыта.",
   awaitsApproval: "Аккаунт создан. Вы сможете войти, когда его одобрит оператор пула.",
   keepPassword:
@@ -95,7 +97,9 @@ export const followed = {
   followed: "Отслеживается",
   add: "Отслеживать адрес",
   addHint: "У адреса должна быть хотя бы одна принятая шара на этом пуле.",
-  field: "Адрес XELIS",
+  get field() {
+    return `Адрес ${coin.display_name}`;
+  },
   follow: "Отслеживать",
   settings: "Настройки",
   prove: "Подтвердить",

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../calculator";
 
@@ -11,7 +12,9 @@ export const calculator = {
   priceIn: (currency) => `Цена кВт·ч (${currency})`,
   optional: "необязательно",
   scheme: "Схема наград",
-  reward: "Награда за блок (XEL)",
+  get reward() {
+    return `Награда за блок (${coin.symbol})`;
+  },
   rewardHint: "Награда за следующий блок плюс средние комиссии. Можно ввести другое значение.",
   badNumber: "Введите число больше нуля.",
   columns: {
@@ -32,7 +35,7 @@ export const calculator = {
     fixed: "Оплачивается каждая шара, поэтому доход не зависит от удачи.",
   },
   assumes: (difficulty, fee) => `Расчёт для сложности сети ${difficulty} и комиссии ${fee}.`,
-  coinPrice: (price) => `Суммы в валюте рассчитаны по текущему курсу: ${price} за XEL.`,
+  coinPrice: (price) => `Суммы в валюте рассчитаны по текущему курсу: ${price} за ${coin.symbol}.`,
   noReward: "Награда за блок сейчас неизвестна. Введите её вручную.",
   chart: "Диапазон дохода",
 } satisfies Translation<typeof english.calculator>;

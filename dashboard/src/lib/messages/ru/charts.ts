@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../charts";
 
@@ -18,5 +19,5 @@ export const charts = {
   summary: (low, high, mean, span) => `От ${low} до ${high} за ${span}, в среднем ${mean}.`,
   average: (mean, span) => `В среднем ${mean} за ${span}.`,
   blockAt: (height) => `Блок ${height}`,
-  payoutOf: (amount) => `Выплата ${amount} XEL`,
+  payoutOf: (amount) => `Выплата ${amount} ${coin.symbol}`,
 } satisfies Translation<typeof english.charts>;

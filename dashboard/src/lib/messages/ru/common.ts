@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../common";
 import { counted } from "./plural";
@@ -16,6 +17,7 @@ export const common = {
   loading: "Загрузка",
   copy: "Копировать",
   copied: "Скопировано",
+  saved: "Сохранено.",
   copyFailed: "Не скопировано",
   close: "Закрыть",
   cancel: "Отмена",
@@ -122,30 +124,28 @@ export const connection = {
   reload: "Обновить",
   blockFound: (height) => `Найден блок на высоте ${height}`,
   payoutSent: (amount, payees) =>
-    `Подтверждена выплата ${amount} XEL на ${counted(payees, "адрес", "адреса", "адресов")}`,
+    `Подтверждена выплата ${amount} ${coin.symbol} на ${counted(payees, "адрес", "адреса", "адресов")}`,
 } satisfies Translation<typeof english.connection>;
 
 export const addresses = {
-  label: "Ваш адрес XELIS",
+  get label() {
+    return `Ваш адрес ${coin.display_name}`;
+  },
   search: "Найти майнера по адресу",
-  placeholder: (prefix) => `${prefix}:…`,
   open: "Показать",
   recent: "Недавние",
   clear: "Очистить историю",
-  problems: {
-    empty: "Введите адрес.",
-    no_prefix: "Адрес начинается с xel: (или xet: в тестовых сетях).",
-    wrong_network: "Этот адрес относится к другой сети, не к сети пула.",
-    upper_case: "Адрес должен быть в нижнем регистре.",
-    mistyped: "Неверный адрес: не совпадает контрольная сумма. Проверьте, нет ли опечаток.",
-    data_too_long: "В этом интегрированном адресе больше данных, чем поддерживает пул (280 байт).",
-    unknown_kind: "Неизвестный тип адреса.",
-    wrong_length: "Неверная длина адреса.",
-    empty_key: "У этого адреса пустой ключ: отправленные на него средства нельзя будет потратить.",
-  },
+  empty: "Введите адрес.",
   copy: "Копировать адрес",
   anonymous: "аноним",
 } satisfies Translation<typeof english.addresses>;
+
+export const coins = {
+  label: "Монета",
+  current: (name) => `Монета: ${name}`,
+  unknown: "Пул не добывает эту монету. Выберите одну из этих:",
+  foreignAddress: (name) => `Это адрес ${name}. Перейти к ${name}.`,
+} satisfies Translation<typeof english.coins>;
 
 export const qr = {
   show: "QR-код",
@@ -153,8 +153,9 @@ export const qr = {
 } satisfies Translation<typeof english.qr>;
 
 export const units = {
-  xel: "XEL",
-  perDay: "XEL в день",
+  get perDay() {
+    return `${coin.symbol} в день`;
+  },
 } satisfies Translation<typeof english.units>;
 
 export const footer = {

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../hiveos";
 
@@ -6,13 +7,12 @@ export const hiveos = {
   commandLine: "Команда",
   name: "HiveOS",
   title: "Полётный лист",
-  intro:
-    "Добавьте в HiveOS кошелёк XEL со своим адресом и создайте полётный лист с этими значениями.",
+  get intro() {
+    return `Добавьте в HiveOS кошелёк ${coin.symbol} со своим адресом и создайте полётный лист с этими значениями.`;
+  },
   config: "Затем откройте Setup Miner Config и введите эти значения.",
   templates:
     "HiveOS заменяет %WAL% адресом кошелька, а %WORKER_NAME% — именем рига. В именах ригов не должно быть пробелов.",
   installation: (miner) => `Вставьте ссылку на пакет для HiveOS из последнего релиза ${miner}.`,
-  unsupported:
-    "У этого майнера нет пакета для HiveOS. Выберите tnn-miner, SRBMiner-MULTI или Rigel.",
   copy: (field) => `Копировать ${field}`,
 } satisfies Translation<typeof english.hiveos>;

@@ -1,9 +1,10 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../home";
 import { counted } from "./plural";
 
 export const home = {
-  title: (pool) => `Майнинг XELIS на ${pool}`,
+  title: (pool) => `Майнинг ${coin.display_name} на ${pool}`,
   intro:
     "Подключите майнер к пулу и получайте автоматические выплаты на свой кошелёк. Регистрация не нужна, а каждую награду можно проверить.",
   offer: {
@@ -58,7 +59,9 @@ export const home = {
   },
   connect: {
     title: "Подключение",
-    intro: "Подключите любой майнер XELIS и укажите свой адрес как логин. Регистрация не нужна.",
+    get intro() {
+      return `Подключите любой майнер ${coin.display_name} и укажите свой адрес как логин. Регистрация не нужна.`;
+    },
     more: "Настройка",
     user: "Логин",
     example: "YOUR_ADDRESS.rig1",

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../incentives";
 import { counted } from "./plural";
@@ -78,7 +79,7 @@ export const bonus = {
     `Нужно набрать ${days(count)}, когда ваша работа была не меньше половины вашей среднесуточной за период.`,
   filled: (part) => `В бонусный фонд идёт ${part} комиссий за вычетом скидок.`,
   filledByOperator: "Бонусный фонд пополняет оператор.",
-  minimum: (amount) => `Фонд меньше ${amount} XEL переносится на следующий период.`,
+  minimum: (amount) => `Фонд меньше ${amount} ${coin.symbol} переносится на следующий период.`,
   excluded: "Адреса с приостановленными выплатами и адрес самого пула не участвуют.",
   all: "Текущий и прошлые бонусы",
   progress: "Прогресс бонуса",
@@ -102,7 +103,7 @@ export const bonus = {
   markWork: (part) => `Минимум работы (${part} от всей)`,
   sharedWork: "Вся зачтённая работа",
   rest: "Остаток фонда",
-  tooSmall: (amount) => `Бонусный фонд был меньше минимума в ${amount} XEL`,
+  tooSmall: (amount) => `Бонусный фонд был меньше минимума в ${amount} ${coin.symbol}`,
   nobody: "Ни один адрес не выполнил условия",
   noneListed: "Нет адресов для показа",
 } satisfies Translation<typeof english.bonus>;
@@ -132,8 +133,10 @@ export const referral = {
   bind: "Применить код",
   which: "Применить к адресу",
   tooLate: "К этому адресу уже нельзя применить реферальный код.",
-  bound: (day, amount) => `Код действует до ${day}, ваш реферер заработал ${amount} XEL.`,
-  wasBound: (day, amount) => `Код действовал до ${day}, ваш реферер заработал ${amount} XEL.`,
+  bound: (day, amount) =>
+    `Код действует до ${day}, ваш реферер заработал ${amount} ${coin.symbol}.`,
+  wasBound: (day, amount) =>
+    `Код действовал до ${day}, ваш реферер заработал ${amount} ${coin.symbol}.`,
   bring: "Приглашайте майнеров",
   terms: (part, count) =>
     `В течение ${ofDays(count)} вы получаете ${part} комиссий каждого приглашённого майнера за вычетом скидок.`,

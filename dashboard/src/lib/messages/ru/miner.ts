@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../miner";
 
@@ -27,17 +28,13 @@ export const miner = {
     active: (active, offline) =>
       offline > 0 ? `${active} онлайн, ${offline} офлайн` : `${active} онлайн`,
     workers: "Воркеры",
-    balance: "Баланс",
     balanceHint:
       "Ваш подтверждённый доход. Баланс войдёт в ближайшую выплату, когда достигнет минимальной выплаты.",
     toMinimum: (percent) => `${percent} от минимума`,
     due: "в ближайшей выплате",
-    debt: (amount) => `переплата ${amount} XEL удерживается из дохода`,
-    immature: "Созревает",
+    debt: (amount) => `переплата ${amount} ${coin.symbol} удерживается из дохода`,
     immatureHint:
       "Награды за блоки, которые ещё могут стать орфанами. Они поступят на баланс, когда блоки станут стабильными.",
-    inFlight: (amount) => `${amount} в пути`,
-    paid: "Выплачено",
     window: (percent) => `${percent} окна`,
     now: "Прогноз за следующий блок",
     nowHint:
@@ -68,7 +65,8 @@ export const miner = {
   },
   payouts: {
     empty: "Выплат пока нет",
-    emptyText: (missing) => `До минимальной выплаты этому адресу не хватает ${missing} XEL.`,
+    emptyText: (missing) =>
+      `До минимальной выплаты этому адресу не хватает ${missing} ${coin.symbol}.`,
     amount: "Получено",
   },
   rewards: {

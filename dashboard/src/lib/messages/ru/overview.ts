@@ -11,6 +11,7 @@ export const overview = {
   earningsNote: "Награды за майнинг, возвраты комиссии и бонусы по дням (UTC).",
   payouts: "Последние выплаты",
   payoutsNote: "Все выплаты адреса есть на его странице.",
+  otherCoins: "В аккаунте также есть адреса других монет:",
   noPayouts: "Выплат пока нет",
   noPayoutsText: "Адрес получает выплату, когда его баланс достигает минимальной выплаты.",
 } satisfies Translation<typeof english.overview>;

@@ -1,11 +1,10 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../payouts";
 import { counted } from "./plural";
 
 export const payouts = {
   title: "Выплаты",
-  intro:
-    "Каждая выплата перед отправкой подписывается и сохраняется на большинстве узлов. Её nonce блокчейн исполняет лишь однажды, поэтому она проходит ровно один раз даже при отказе узла.",
   schedule: {
     title: "Расписание",
     threshold: "Минимальная выплата",
@@ -57,18 +56,10 @@ export const payouts = {
     fee: "Комиссия сети",
     confirmations: "Подтверждения",
   },
-  states: {
-    reserved: "Подпись",
-    signed: "Отправка",
-    confirmed: "Подтверждена",
-    released: "Отменена",
-    abandoned: "Прекращена",
-  },
-  approval: "Ждёт одобрения",
   number: (id) => `№${id}`,
   empty: {
     title: "Выплат пока нет",
     text: (minimum) =>
-      `Балансы от ${minimum} XEL выплачиваются автоматически. Выплаты начнутся после зачисления первого блока.`,
+      `Балансы от ${minimum} ${coin.symbol} выплачиваются автоматически. Выплаты начнутся после зачисления первого блока.`,
   },
 } satisfies Translation<typeof english.payouts>;

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../settings";
 import { counted } from "./plural";
@@ -34,7 +35,6 @@ export const settings = {
   change: {
     save: "Сохранить",
     saving: "Сохранение…",
-    saved: "Сохранено.",
     unknown:
       "Пул не подтвердил изменение, поэтому результат неизвестен. Подождите и проверьте его, прежде чем повторять.",
     readAgain: "Настройки загружены заново, показаны текущие значения.",
@@ -43,11 +43,13 @@ export const settings = {
   threshold: {
     title: "Минимальная выплата",
     text: "Баланс выплачивается, когда достигает этой суммы. Чем выше минимум, тем реже выплаты и меньше общие комиссии сети.",
-    label: "Минимальная выплата (XEL)",
-    own: (amount) => `Сейчас: ${amount} XEL (ваше значение).`,
-    pool: (amount) => `Сейчас: ${amount} XEL (по умолчанию).`,
+    get label() {
+      return `Минимальная выплата (${coin.symbol})`;
+    },
+    own: (amount) => `Сейчас: ${amount} ${coin.symbol} (ваше значение).`,
+    pool: (amount) => `Сейчас: ${amount} ${coin.symbol} (по умолчанию).`,
     bad: "Введите сумму, например 2,5, не более чем с 8 знаками после запятой.",
-    low: (amount) => `Введите не меньше минимума пула: ${amount} XEL.`,
+    low: (amount) => `Введите не меньше минимума пула: ${amount} ${coin.symbol}.`,
     fee: (percent) =>
       `Судя по последней выплате, комиссия сети составит около ${percent} этой суммы.`,
     poolPays: "Комиссию сети при любой сумме платит пул.",
@@ -130,8 +132,6 @@ export const settings = {
     passwordHint:
       "Его можно сочетать с другими параметрами через запятую: d=5000,rpt_… По возможности подключайтесь по TLS.",
     copyPassword: "Копировать пароль",
-    getwork: "Имя воркера для официального майнера, в котором нет пароля",
-    copyGetwork: "Копировать имя воркера",
     done: "Токен скопирован",
   },
   labels: {

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../start";
 import { counted } from "./plural";
@@ -13,16 +14,20 @@ export const start = {
     system: "Система",
   },
   form: "Настройка майнера",
-  address: "Ваш адрес XELIS",
-  addressHint:
-    "Скопируйте его из кошелька XELIS. На него приходят выплаты, и по нему открывается ваша страница майнера.",
-  getWallet: "Получить кошелёк XELIS",
+  get address() {
+    return `Ваш адрес ${coin.display_name}`;
+  },
+  get addressHint() {
+    return `Скопируйте его из кошелька ${coin.display_name}. На него приходят выплаты, и по нему открывается ваша страница майнера.`;
+  },
+  get getWallet() {
+    return `Получить кошелёк ${coin.display_name}`;
+  },
   worker: "Имя воркера",
   workerHint: "Любое имя, чтобы отличать этот риг.",
   badWorker: "До 32 латинских букв, цифр, дефисов или подчёркиваний.",
   program: "Программа для майнинга",
   devices: { cpu: "CPU", gpu: "GPU", both: "CPU и GPU" },
-  official: (program) => `${program} (офиц.)`,
   node: "Основной узел",
   anyNode: (id) => `Узел ${id}`,
   difficulty: "Фикс. сложность",
@@ -54,7 +59,6 @@ export const start = {
       difficulty: "Нач. сложность",
       scheme: "Схема",
     },
-    protocols: { stratum: "Stratum", xatum: "Xatum", getwork: "getwork" },
     tls: "TLS",
     copy: "Копировать адрес",
     none: "Пул не опубликовал данные для подключения. Обратитесь к оператору пула.",

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../status";
 
@@ -91,7 +92,9 @@ export const status = {
       pps_fee_bps: "Комиссия PPS",
       fpps_fee_bps: "Комиссия FPPS",
       pplns_window_milli: "Окно PPLNS (в блоках)",
-      payout_threshold_atomic: "Минимальная выплата (XEL)",
+      get payout_threshold_atomic() {
+        return `Минимальная выплата (${coin.symbol})`;
+      },
       payout_interval_ms: "Интервал выплат",
       network_fee_payer: "Плательщик комиссии сети",
       incentives: "Скидки, рефералы или бонус",

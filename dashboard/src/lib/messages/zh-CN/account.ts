@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../account";
 
@@ -41,7 +42,9 @@ export const entry = {
     secured: "账户已受到保护，请使用新密码登录。",
   },
   register: "注册账户",
-  registerIntro: "无需邮箱或钱包。矿机仍使用您的 XELIS 地址登录。",
+  get registerIntro() {
+    return `无需邮箱或钱包。矿机仍使用您的 ${coin.display_name} 地址登录。`;
+  },
   registerClosed: "目前暂停注册。",
   awaitsApproval: "账户已创建，矿池运营方审核通过后即可登录。",
   keepPassword: "请妥善保管密码。在您验证地址所有权或邮箱之前，只有矿池运营方能重置密码。",
@@ -88,7 +91,9 @@ export const followed = {
   followed: "已关注",
   add: "关注地址",
   addHint: "该地址在本矿池须至少有一个已接受的份额。",
-  field: "XELIS 地址",
+  get field() {
+    return `${coin.display_name} 地址`;
+  },
   follow: "关注",
   settings: "设置",
   prove: "验证所有权",

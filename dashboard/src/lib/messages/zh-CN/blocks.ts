@@ -56,8 +56,6 @@ export const blocks = {
   },
   late: {
     title: "延迟区块",
-    intro:
-      "XELIS 也会奖励晚到几个高度的区块，因此基于较旧区块模板的份额全额计入。下表按延迟列出结果。",
     columns: {
       late: "延迟高度",
       found: "爆块数",
@@ -68,6 +66,5 @@ export const blocks = {
   hints: {
     effort:
       "矿池自上一个区块以来的工作量，除以每个区块的期望工作量。100% 为平均水平，越低越幸运。超过 100% 属正常现象，37% 的轮次会出现。",
-    maturing: "新区块仍可能被重新排序。经过 24 个高度后区块稳定，实际奖励随即入账。",
   },
 } satisfies Translation<typeof english.blocks>;

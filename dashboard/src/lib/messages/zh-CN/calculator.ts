@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../calculator";
 
@@ -11,7 +12,9 @@ export const calculator = {
   priceIn: (currency) => `每度电价（${currency}）`,
   optional: "可选",
   scheme: "收益模式",
-  reward: "区块奖励（XEL）",
+  get reward() {
+    return `区块奖励（${coin.symbol}）`;
+  },
   rewardHint: "下一个区块的奖励加平均手续费。也可输入其他数值。",
   badNumber: "请输入大于零的数字。",
   columns: {
@@ -31,7 +34,7 @@ export const calculator = {
     fixed: "按份额结算，收益与运气无关。",
   },
   assumes: (difficulty, fee) => `按全网难度 ${difficulty}、费率 ${fee} 计算。`,
-  coinPrice: (price) => `法币金额按当前币价每 XEL ${price} 计算。`,
+  coinPrice: (price) => `法币金额按当前币价每 ${coin.symbol} ${price} 计算。`,
   noReward: "暂时无法获取区块奖励，请手动输入。",
   chart: "收益区间",
 } satisfies Translation<typeof english.calculator>;

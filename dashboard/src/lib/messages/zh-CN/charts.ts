@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../charts";
 
@@ -18,5 +19,5 @@ export const charts = {
   summary: (low, high, mean, span) => `${span}内介于 ${low} 和 ${high} 之间，平均 ${mean}。`,
   average: (mean, span) => `${span}内平均 ${mean}。`,
   blockAt: (height) => `区块 ${height}`,
-  payoutOf: (amount) => `支付 ${amount} XEL`,
+  payoutOf: (amount) => `支付 ${amount} ${coin.symbol}`,
 } satisfies Translation<typeof english.charts>;

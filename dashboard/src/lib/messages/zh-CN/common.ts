@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../common";
 
@@ -15,6 +16,7 @@ export const common = {
   loading: "加载中",
   copy: "复制",
   copied: "已复制",
+  saved: "已保存。",
   copyFailed: "复制失败",
   close: "关闭",
   cancel: "取消",
@@ -118,30 +120,28 @@ export const connection = {
   newVersion: "网站有新版本可用。",
   reload: "刷新",
   blockFound: (height) => `在高度 ${height} 爆块`,
-  payoutSent: (amount, payees) => `向 ${payees} 个地址支付的 ${amount} XEL 已确认`,
+  payoutSent: (amount, payees) => `向 ${payees} 个地址支付的 ${amount} ${coin.symbol} 已确认`,
 } satisfies Translation<typeof english.connection>;
 
 export const addresses = {
-  label: "您的 XELIS 地址",
+  get label() {
+    return `您的 ${coin.display_name} 地址`;
+  },
   search: "按地址查找矿工",
-  placeholder: (prefix) => `${prefix}:…`,
   open: "查看矿工",
   recent: "最近查看",
   clear: "清除记录",
-  problems: {
-    empty: "请输入地址。",
-    no_prefix: "地址以 xel: 开头（测试网为 xet:）。",
-    wrong_network: "此地址与矿池不属于同一网络。",
-    upper_case: "地址必须为小写。",
-    mistyped: "地址无效：校验和不匹配。请检查是否输错。",
-    data_too_long: "此集成地址包含的数据超过矿池上限（280 字节）。",
-    unknown_kind: "未知的地址类型。",
-    wrong_length: "地址长度不正确。",
-    empty_key: "此地址的密钥为空，转入的资金将永远无法使用。",
-  },
+  empty: "请输入地址。",
   copy: "复制地址",
   anonymous: "匿名",
 } satisfies Translation<typeof english.addresses>;
+
+export const coins = {
+  label: "币种",
+  current: (name) => `币种：${name}`,
+  unknown: "本矿池不支持此币种。请从以下币种中选择：",
+  foreignAddress: (name) => `这是 ${name} 地址。切换到 ${name}。`,
+} satisfies Translation<typeof english.coins>;
 
 export const qr = {
   show: "显示二维码",
@@ -149,8 +149,9 @@ export const qr = {
 } satisfies Translation<typeof english.qr>;
 
 export const units = {
-  xel: "XEL",
-  perDay: "XEL/天",
+  get perDay() {
+    return `${coin.symbol}/天`;
+  },
 } satisfies Translation<typeof english.units>;
 
 export const footer = {

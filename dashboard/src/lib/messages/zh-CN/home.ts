@@ -1,8 +1,9 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../home";
 
 export const home = {
-  title: (pool) => `在 ${pool} 挖 XELIS`,
+  title: (pool) => `在 ${pool} 挖 ${coin.display_name}`,
   intro: "将矿机连接到矿池，收益自动支付到您自己的钱包。无需注册，每笔奖励均可核验。",
   offer: {
     schemes: "收益模式",
@@ -56,7 +57,9 @@ export const home = {
   },
   connect: {
     title: "连接矿池",
-    intro: "使用任意 XELIS 挖矿软件连接，用户名填写您的地址。无需注册。",
+    get intro() {
+      return `使用任意 ${coin.display_name} 挖矿软件连接，用户名填写您的地址。无需注册。`;
+    },
     more: "挖矿配置",
     user: "用户名",
     example: "YOUR_ADDRESS.rig1",

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../incentives";
 
@@ -65,7 +66,7 @@ export const bonus = {
   days: (count) => `您须有 ${count} 天的工作量不低于本人本期日均值的一半。`,
   filled: (part) => `返还后矿池费用的 ${part} 计入奖金池。`,
   filledByOperator: "奖金池由运营方出资。",
-  minimum: (amount) => `奖金池不足 ${amount} XEL 时滚入下一期。`,
+  minimum: (amount) => `奖金池不足 ${amount} ${coin.symbol} 时滚入下一期。`,
   excluded: "被暂停支付的地址和矿池自己的地址不参与。",
   all: "本期与往期奖金",
   progress: "奖金进度",
@@ -89,7 +90,7 @@ export const bonus = {
   markWork: (part) => `最低工作量（总量的 ${part}）`,
   sharedWork: "达标总工作量",
   rest: "奖金池结余",
-  tooSmall: (amount) => `奖金池低于 ${amount} XEL 的下限`,
+  tooSmall: (amount) => `奖金池低于 ${amount} ${coin.symbol} 的下限`,
   nobody: "没有地址达标",
   noneListed: "没有可显示的地址",
 } satisfies Translation<typeof english.bonus>;
@@ -118,8 +119,9 @@ export const referral = {
   bind: "使用推荐码",
   which: "用于地址",
   tooLate: "此地址已无法使用推荐码。",
-  bound: (day, amount) => `推荐关系有效期至 ${day}。您的推荐人已获得 ${amount} XEL。`,
-  wasBound: (day, amount) => `推荐关系已于 ${day} 结束。您的推荐人共获得 ${amount} XEL。`,
+  bound: (day, amount) => `推荐关系有效期至 ${day}。您的推荐人已获得 ${amount} ${coin.symbol}。`,
+  wasBound: (day, amount) =>
+    `推荐关系已于 ${day} 结束。您的推荐人共获得 ${amount} ${coin.symbol}。`,
   bring: "推荐其他矿工",
   terms: (part, count) =>
     `每位被推荐矿工支付的矿池费用在扣除返还后，您可获得其中的 ${part}，为期 ${count} 天。`,

@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../miner";
 
@@ -27,15 +28,11 @@ export const miner = {
     active: (active, offline) =>
       offline > 0 ? `${active} 台在线，${offline} 台离线` : `${active} 台在线`,
     workers: "矿机",
-    balance: "余额",
     balanceHint: "您已确认的收益。余额达到起付额后，将在下次支付时发放。",
     toMinimum: (percent) => `已达起付额的 ${percent}`,
     due: "将在下次支付",
-    debt: (amount) => `多付的 ${amount} XEL 将从收益中扣回`,
-    immature: "待成熟",
+    debt: (amount) => `多付的 ${amount} ${coin.symbol} 将从收益中扣回`,
     immatureHint: "来自仍可能成为孤块的区块的收益。区块稳定后计入余额。",
-    inFlight: (amount) => `${amount} 支付中`,
-    paid: "已支付",
     window: (percent) => `占窗口的 ${percent}`,
     now: "下一区块预估收益",
     nowHint:
@@ -65,7 +62,7 @@ export const miner = {
   },
   payouts: {
     empty: "暂无支付记录",
-    emptyText: (missing) => `此地址距起付额还差 ${missing} XEL。`,
+    emptyText: (missing) => `此地址距起付额还差 ${missing} ${coin.symbol}。`,
     amount: "到账金额",
   },
   rewards: {

@@ -11,6 +11,7 @@ export const overview = {
   earningsNote: "每日（UTC）入账的挖矿收益、费用返还和奖金。",
   payouts: "最近支付",
   payoutsNote: "各地址的页面列有其全部支付记录。",
+  otherCoins: "此账户还有以下币种的地址：",
   noPayouts: "暂无支付记录",
   noPayoutsText: "地址余额达到起付额后即会支付。",
 } satisfies Translation<typeof english.overview>;

@@ -1,10 +1,9 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../payouts";
 
 export const payouts = {
   title: "支付",
-  intro:
-    "每笔支付都先签名并保存到多数节点，然后才发出。其 nonce 在区块链上只会执行一次，因此即使节点故障，也恰好支付一次。",
   schedule: {
     title: "支付计划",
     threshold: "起付额",
@@ -55,17 +54,9 @@ export const payouts = {
     fee: "网络手续费",
     confirmations: "确认数",
   },
-  states: {
-    reserved: "签名中",
-    signed: "发送中",
-    confirmed: "已确认",
-    released: "已取消",
-    abandoned: "已放弃",
-  },
-  approval: "待审批",
   number: (id) => `#${id}`,
   empty: {
     title: "暂无支付记录",
-    text: (minimum) => `余额达到 ${minimum} XEL 即自动支付。首个区块入账后开始支付。`,
+    text: (minimum) => `余额达到 ${minimum} ${coin.symbol} 即自动支付。首个区块入账后开始支付。`,
   },
 } satisfies Translation<typeof english.payouts>;

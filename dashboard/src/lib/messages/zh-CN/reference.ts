@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../reference";
 
@@ -8,13 +9,15 @@ export const reference = {
   base: "基础 URL",
   conventions: {
     title: "约定",
-    items: [
-      "金额（_atomic）是以最小单位表示的十进制字符串：1 XEL 为 100000000。工作量和难度超出浮点数的精度，因此也是十进制字符串。",
-      "时间戳（_ms）是自 Unix 纪元起的毫秒数。哈希为 64 位十六进制数字。比率是向下取整的十进制字符串。",
-      "每个响应都包含读取时的日志索引（index 字段和 x-raftpool-index 响应头）。将其作为 min_index= 传给其他节点，该节点会等到同步至此再响应。",
-      "分页时，按时间排序的列表将 next_before 作为 ?before= 传入，按名称排序的列表将 next_after 作为 ?after= 传入。",
-      "错误使用 application/problem+json 格式，包含供程序读取的 code 和供人阅读的 detail。",
-    ],
+    get items() {
+      return [
+        `金额（_atomic）是以最小单位表示的十进制字符串：1 ${coin.symbol} 为 ${10n ** BigInt(coin.decimals)}。工作量和难度超出浮点数的精度，因此也是十进制字符串。`,
+        "时间戳（_ms）是自 Unix 纪元起的毫秒数。哈希为 64 位十六进制数字。比率是向下取整的十进制字符串。",
+        "每个响应都包含读取时的日志索引（index 字段和 x-raftpool-index 响应头）。将其作为 min_index= 传给其他节点，该节点会等到同步至此再响应。",
+        "分页时，按时间排序的列表将 next_before 作为 ?before= 传入，按名称排序的列表将 next_after 作为 ?after= 传入。",
+        "错误使用 application/problem+json 格式，包含供程序读取的 code 和供人阅读的 detail。",
+      ];
+    },
   },
   events: {
     title: "实时事件",

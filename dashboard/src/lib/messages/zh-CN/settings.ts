@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../settings";
 
@@ -32,7 +33,6 @@ export const settings = {
   change: {
     save: "保存",
     saving: "保存中…",
-    saved: "已保存。",
     unknown: "矿池未确认此更改，结果未知。请稍候，核实后再重试。",
     readAgain: "设置已重新加载，显示的是当前值。",
     notReadAgain: "无法重新加载设置。",
@@ -40,11 +40,13 @@ export const settings = {
   threshold: {
     title: "起付额",
     text: "余额达到此金额后即会支付。起付额越高，支付次数越少，网络手续费总额越低。",
-    label: "起付额（XEL）",
-    own: (amount) => `当前：${amount} XEL（自定义）。`,
-    pool: (amount) => `当前：${amount} XEL（矿池默认）。`,
+    get label() {
+      return `起付额（${coin.symbol}）`;
+    },
+    own: (amount) => `当前：${amount} ${coin.symbol}（自定义）。`,
+    pool: (amount) => `当前：${amount} ${coin.symbol}（矿池默认）。`,
     bad: "请输入金额，例如 2.5，最多 8 位小数。",
-    low: (amount) => `不得低于矿池的最低起付额 ${amount} XEL。`,
+    low: (amount) => `不得低于矿池的最低起付额 ${amount} ${coin.symbol}。`,
     fee: (percent) => `按上一笔支付估算，网络手续费约占此金额的 ${percent}。`,
     poolPays: "无论金额多少，网络手续费均由矿池承担。",
     usePool: "使用矿池默认值",
@@ -122,8 +124,6 @@ export const settings = {
     password: "矿工密码",
     passwordHint: "可与其他选项组合，用英文逗号分隔：d=5000,rpt_… 请尽量使用 TLS 连接。",
     copyPassword: "复制密码",
-    getwork: "官方挖矿软件使用的矿机名称（该软件没有密码选项）",
-    copyGetwork: "复制矿机名称",
     done: "我已复制",
   },
   labels: {

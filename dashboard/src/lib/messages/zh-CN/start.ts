@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../start";
 
@@ -12,15 +13,20 @@ export const start = {
     system: "系统",
   },
   form: "挖矿配置",
-  address: "您的 XELIS 地址",
-  addressHint: "请从 XELIS 钱包中复制。该地址用于收款，也用于查找您的矿工页面。",
-  getWallet: "获取 XELIS 钱包",
+  get address() {
+    return `您的 ${coin.display_name} 地址`;
+  },
+  get addressHint() {
+    return `请从 ${coin.display_name} 钱包中复制。该地址用于收款，也用于查找您的矿工页面。`;
+  },
+  get getWallet() {
+    return `获取 ${coin.display_name} 钱包`;
+  },
   worker: "矿机名称",
   workerHint: "任取一个名称，用于识别这台矿机。",
   badWorker: "最多 32 个英文字母、数字、连字符或下划线。",
   program: "挖矿软件",
   devices: { cpu: "CPU", gpu: "GPU", both: "CPU 和 GPU" },
-  official: (program) => `${program}（官方）`,
   node: "首选节点",
   anyNode: (id) => `节点 ${id}`,
   difficulty: "固定难度",
@@ -51,7 +57,6 @@ export const start = {
       difficulty: "初始难度",
       scheme: "模式",
     },
-    protocols: { stratum: "Stratum", xatum: "Xatum", getwork: "getwork" },
     tls: "TLS",
     copy: "复制地址",
     none: "矿池尚未公布连接信息，请联系矿池运营方。",

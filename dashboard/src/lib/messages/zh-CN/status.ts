@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../status";
 
@@ -90,7 +91,9 @@ export const status = {
       pps_fee_bps: "PPS 费率",
       fpps_fee_bps: "FPPS 费率",
       pplns_window_milli: "PPLNS 窗口（区块数）",
-      payout_threshold_atomic: "起付额（XEL）",
+      get payout_threshold_atomic() {
+        return `起付额（${coin.symbol}）`;
+      },
       payout_interval_ms: "支付间隔",
       network_fee_payer: "网络手续费承担方",
       incentives: "返还、推荐或奖金",

@@ -1,17 +1,16 @@
 //! The blocks of the pool, or those that one miner found.
 
-use axum::extract::State;
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 use serde_json::{Value, json};
 
-use super::request::{Request, Scope};
-use crate::app::App;
+use super::request::{Routed, Scope};
 use crate::compatibility::history::scan_blocks;
 use crate::compatibility::overview::read;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_listed;
-use crate::compatibility::values::{Reply, iso_time, link, number, xel};
+use crate::compatibility::values::{Reply, coins, iso_time, link, number};
 use crate::dto::block::amount_of;
 use crate::dto::names::BlockState;
 use crate::facts::NodeFacts;
@@ -29,16 +28,18 @@ const PENDING_PROGRESS_MAX: f64 = 0.99;
 /// What all rows of a response share.
 struct Context<'a> {
     pool_id: &'a str,
+    currency: Currency,
     explorer_url: Option<&'a str>,
     node: NodeFacts,
 }
 
-pub(super) async fn blocks(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
     let (mut pager, states) = (request.pager()?, request.choices("state", &STATES)?);
     let (about, node) = (app.about.clone(), app.live.node());
     read(&app, move |view, _| {
         let context = Context {
             pool_id: &request.pool_id,
+            currency: request.currency,
             explorer_url: about.explorer_block_url.as_deref(),
             node,
         };
@@ -94,7 +95,7 @@ impl Context<'_> {
             "confirmationProgress": progress,
             "effort": number(&blocks_of_work(block.effort_score)),
             "transactionConfirmationData": hash,
-            "reward": xel(amount_of(block)),
+            "reward": coins(self.currency, amount_of(block)),
             "infoLink": link(self.explorer_url, "{hash}", &hash),
             "hash": hash,
             // Empty rather than missing, because front ends shorten it without a check.

@@ -3,18 +3,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 use serde_json::{Map, Value, json};
 
-use super::request::{Request, Scope};
-use crate::app::App;
+use super::request::{Routed, Scope};
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::{BLOCKS_SCANNED_MAX, Payment, scan_blocks, scan_payments};
-use crate::compatibility::overview::{read, unpaid_xel};
-use crate::compatibility::values::{Reply, iso_time, link, respond, xel};
+use crate::compatibility::overview::{read, unpaid_atomic};
+use crate::compatibility::values::{Reply, coins, iso_time, link, respond};
 use crate::dto::page::ROWS_MAX;
 use crate::dto::worker::OfflineAfter;
 
@@ -28,7 +26,7 @@ const MODES: [(&str, (Step, u64)); 3] = [
 /// The most workers whose series one request reads, as on a page of `/api/v1`.
 const CHARTED_WORKERS_MAX: usize = ROWS_MAX;
 
-pub(super) async fn summary(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("perfMode", MODES)?;
     let (about, offline) = (app.about.clone(), app.offline_after());
     read(&app, move |view, now_ms| {
@@ -54,9 +52,9 @@ pub(super) async fn summary(State(app): State<App>, request: Request) -> Reply {
             now_ms,
         };
         Ok(json!({
-            "pendingBalance": unpaid_xel(&miner),
-            "totalPaid": xel(miner.paid_atomic),
-            "todayPaid": xel(today_atomic),
+            "pendingBalance": coins(request.currency, unpaid_atomic(&miner)),
+            "totalPaid": coins(request.currency, miner.paid_atomic),
+            "todayPaid": coins(request.currency, today_atomic),
             "lastPayment": last_payment.as_ref().and_then(|last| iso_time(last.time_ms)),
             "lastPaymentLink": last_payment.as_ref().and_then(last_link),
             "performance": current_sample(view, &miner, &workers, now_ms, offline)?,
@@ -68,7 +66,7 @@ pub(super) async fn summary(State(app): State<App>, request: Request) -> Reply {
     .await
 }
 
-pub(super) async fn performance(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("mode", MODES)?;
     read(&app, move |view, now_ms| {
         let Scope::Miner(address) = request.scope(view)? else {
@@ -84,12 +82,12 @@ pub(super) async fn performance(State(app): State<App>, request: Request) -> Rep
     .await
 }
 
-pub(super) async fn settings(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
     let found = app.reader.read(None, move |view| {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(None);
         };
-        let threshold = xel(view.terms(address)?.threshold_atomic);
+        let threshold = coins(request.currency, view.terms(address)?.threshold_atomic);
         Ok(Some(json!({ "paymentThreshold": threshold })))
     });
     respond(

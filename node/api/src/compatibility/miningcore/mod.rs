@@ -1,19 +1,23 @@
-//! The read API of Miningcore: camel case, amounts in XEL, times in ISO 8601.
+//! The read API of Miningcore: camel case, amounts in whole coins, times in ISO 8601.
 
 mod blocks;
 mod miner;
 mod payments;
 mod pool;
+mod pools;
 mod request;
 
-use axum::routing::{MethodRouter, get};
+use std::sync::Arc;
+
+use axum::Router;
+use axum::routing::get;
 
 use crate::app::App;
-
-const COIN_SYMBOL: &str = "XEL";
+use crate::coins::Coins;
+use pools::Pools;
 
 /// Every path with its handler.
-pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
+pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
     let unversioned = [
         ("", get(pool::pools)),
         ("/{pool}", get(pool::pool)),
@@ -43,5 +47,5 @@ pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
     let first = unversioned.into_iter().chain(lists.clone());
     let first = first.map(|(path, handler)| (format!("/api/pools{path}"), handler));
     let second = lists.map(|(path, handler)| (format!("/api/v2/pools{path}"), handler));
-    first.chain(second).collect()
+    super::router_of::<Pools>(first.chain(second)).with_state(Pools::new(coins, apps))
 }

@@ -2,19 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::State;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::entry_kind_name;
 use serde_json::{Value, json};
 
-use super::COIN_SYMBOL;
-use super::request::{Request, Scope};
-use crate::app::App;
+use super::request::{Routed, Scope};
 use crate::compatibility::charts::DAY_MS;
 use crate::compatibility::history::{Payment, scan_payments};
 use crate::compatibility::overview::read;
 use crate::compatibility::privacy::is_listed;
-use crate::compatibility::values::{Reply, iso_time, link, signed_xel, xel};
+use crate::compatibility::values::{Reply, coins, iso_time, link, signed_coins};
 use crate::facts::About;
 
 /// A request stops scanning payouts after this many transfers; each costs a privacy lookup.
@@ -23,7 +21,7 @@ const TRANSFERS_SCANNED_MAX: usize = 10_000;
 /// The most statement lines that one request scans.
 const LINES_SCANNED_MAX: usize = 1_000;
 
-pub(super) async fn payments(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn payments(Routed(app, request): Routed) -> Reply {
     let (mut pager, about) = (request.pager()?, app.about.clone());
     read(&app, move |view, _| {
         let miner = match request.scope(view)? {
@@ -35,7 +33,9 @@ pub(super) async fn payments(State(app): State<App>, request: Request) -> Reply 
         scan_payments(view, miner, |payment| {
             for (address, amount_atomic) in &payment.transfers {
                 if miner.is_some() || is_listed(view, address)? {
-                    pager.offer(|| payment_row(&about, &payment, address, *amount_atomic));
+                    pager.offer(|| {
+                        payment_row(&about, request.currency, &payment, address, *amount_atomic)
+                    });
                 }
             }
             scanned += payment.transfers.len();
@@ -47,7 +47,7 @@ pub(super) async fn payments(State(app): State<App>, request: Request) -> Reply 
 }
 
 /// Miningcore's "earnings" are payments per UTC day, not credits.
-pub(super) async fn daily_earnings(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn daily_earnings(Routed(app, request): Routed) -> Reply {
     let mut pager = request.pager()?;
     read(&app, move |view, _| {
         let Scope::Miner(address) = request.scope(view)? else {
@@ -61,7 +61,8 @@ pub(super) async fn daily_earnings(State(app): State<App>, request: Request) -> 
             Ok(pager.is_counted() || days.len() <= days_needed)
         })?;
         for (day, amount_atomic) in days.into_iter().rev() {
-            pager.offer(|| json!({ "amount": xel(amount_atomic), "date": iso_time(day * DAY_MS) }));
+            let amount = coins(request.currency, amount_atomic);
+            pager.offer(|| json!({ "amount": amount, "date": iso_time(day * DAY_MS) }));
         }
         Ok(pager.finish())
     })
@@ -69,7 +70,7 @@ pub(super) async fn daily_earnings(State(app): State<App>, request: Request) -> 
 }
 
 /// Changes of what `pendingBalance` reports, so a payout appears when it is confirmed.
-pub(super) async fn balance_changes(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn balance_changes(Routed(app, request): Routed) -> Reply {
     let mut pager = request.pager()?;
     read(&app, move |view, _| {
         let Scope::Miner(address) = request.scope(view)? else {
@@ -85,7 +86,7 @@ pub(super) async fn balance_changes(State(app): State<App>, request: Request) ->
                 json!({
                     "poolId": request.pool_id,
                     "address": address,
-                    "amount": signed_xel(amount_atomic),
+                    "amount": signed_coins(request.currency, amount_atomic),
                     "usage": entry_kind_name(entry.kind),
                     "created": iso_time(entry.time_ms),
                 })
@@ -96,13 +97,19 @@ pub(super) async fn balance_changes(State(app): State<App>, request: Request) ->
     .await
 }
 
-fn payment_row(about: &About, payment: &Payment, address: &str, amount_atomic: u64) -> Value {
+fn payment_row(
+    about: &About,
+    currency: Currency,
+    payment: &Payment,
+    address: &str,
+    amount_atomic: u64,
+) -> Value {
     let hash = payment.transaction.to_string();
     json!({
-        "coin": COIN_SYMBOL,
+        "coin": currency.symbol(),
         "address": address,
         "addressInfoLink": link(about.explorer_address_url.as_deref(), "{address}", address),
-        "amount": xel(amount_atomic),
+        "amount": coins(currency, amount_atomic),
         "transactionConfirmationData": hash,
         "transactionInfoLink": link(about.explorer_transaction_url.as_deref(), "{hash}", &hash),
         "created": iso_time(payment.time_ms),

@@ -2,32 +2,48 @@
 
 use axum::extract::State;
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Coin;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{BlockStatus, LedgerView};
 use serde_json::{Map, Value, json};
 
-use super::COIN_SYMBOL;
-use super::request::{PAGE_SIZE_DEFAULT, Request};
+use super::pools::Pools;
+use super::request::{PAGE_SIZE_DEFAULT, Routed};
 use crate::app::App;
 use crate::census::Counted;
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::scan_blocks;
-use crate::compatibility::overview::{Overview, read, read_overview};
+use crate::compatibility::overview::{Overview, overview_value, read};
 use crate::compatibility::privacy::is_listed;
-use crate::compatibility::values::{Reply, iso_time, link, number, xel};
+use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::names::{Encryption, Protocol};
+use crate::facts::About;
+use crate::problem::Problem;
+use crate::reading::At;
 
-/// Lists only the first pool id: the others are aliases, and a listing would count them twice.
-pub(super) async fn pools(State(app): State<App>, request: Request) -> Reply {
-    describe(&app, request, |pool| json!({ "pools": [pool] })).await
+/// Each coin is read separately; the response has the index of the first read, which is the lowest.
+pub(super) async fn pools(State(pools): State<Pools>) -> Reply {
+    let (mut moment, mut described) = (None, Vec::new());
+    for pool in pools.all().await {
+        let read = describe(&pool.app, pool.id).await?;
+        moment.get_or_insert((read.index, read.ledger_time_ms));
+        described.push(read.value);
+    }
+    let (index, ledger_time_ms) = moment.unwrap_or_default();
+    respond(At {
+        index,
+        ledger_time_ms,
+        value: json!({ "pools": described }),
+    })
 }
 
-pub(super) async fn pool(State(app): State<App>, request: Request) -> Reply {
-    describe(&app, request, |pool| json!({ "pool": pool })).await
+pub(super) async fn pool(Routed(app, request): Routed) -> Reply {
+    let described = describe(&app, request.pool_id).await?;
+    respond(described.map(|pool| json!({ "pool": pool })))
 }
 
-pub(super) async fn performance(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
     let ranges = [("Day", DAY_MS), ("Month", 30 * DAY_MS), ("Hour", HOUR_MS)];
     let range_ms = request.choice("r", ranges)?;
     let step = request.choice("i", [("Hour", Step::Hour), ("Day", Step::Day)])?;
@@ -50,7 +66,7 @@ pub(super) async fn performance(State(app): State<App>, request: Request) -> Rep
     .await
 }
 
-pub(super) async fn miners(State(app): State<App>, request: Request) -> Reply {
+pub(super) async fn miners(Routed(app, request): Routed) -> Reply {
     let pager = request.pager()?;
     let census = app.census.take(&app.reader, app.offline_after()).await?;
     read(&app, move |view, now_ms| {
@@ -59,9 +75,10 @@ pub(super) async fn miners(State(app): State<App>, request: Request) -> Reply {
     .await
 }
 
-async fn describe(app: &App, request: Request, wrap: fn(Value) -> Value) -> Reply {
+async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
     let (ports, about) = (ports(app.control.status().await), app.about.clone());
-    read_overview(app, move |view, overview, now_ms| {
+    let coin = describe_coin(app.coin()?, &about);
+    overview_value(app, move |view, overview, now_ms| {
         let pool = &overview.pool;
         let address = pool
             .settings
@@ -70,15 +87,9 @@ async fn describe(app: &App, request: Request, wrap: fn(Value) -> Value) -> Repl
         let explorer = about.explorer_address_url.as_deref();
         let recent = Chart::recent(now_ms);
         let shares_per_second = recent.shares_per_second(&view.pool_series(recent.query())?);
-        Ok(wrap(json!({
-            "id": request.pool_id,
-            "coin": {
-                "type": COIN_SYMBOL,
-                "name": "Xelis",
-                "symbol": COIN_SYMBOL,
-                "family": "xelis",
-                "algorithm": "XelisHash",
-            },
+        Ok(json!({
+            "id": pool_id,
+            "coin": coin,
             "ports": ports,
             "paymentProcessing": payment_processing(overview),
             "poolFeePercent": overview.fee_percent(),
@@ -91,16 +102,32 @@ async fn describe(app: &App, request: Request, wrap: fn(Value) -> Value) -> Repl
             },
             "networkStats": network_stats(overview),
             "topMiners": top_miners(view, overview.census, 0, PAGE_SIZE_DEFAULT, now_ms)?,
-            "totalPaid": xel(pool.accounts.paid_atomic.0),
+            "totalPaid": coins(overview.currency, pool.accounts.paid_atomic.0),
             "totalBlocks": pool.totals.blocks,
             "totalConfirmedBlocks": pool.totals.blocks_settled,
             "totalPendingBlocks": pool.totals.blocks_maturing,
-            "blockReward": last_reward_atomic(view)?.map(xel),
+            "blockReward": last_reward_atomic(view)?.map(|it| coins(overview.currency, it)),
             "lastPoolBlockTime": pool.last_block_found_at_ms.and_then(iso_time),
             "poolEffort": number(&pool.round_effort),
-        })))
+        }))
     })
     .await
+}
+
+/// Miningcore capitalizes only the first letter of a coin's name.
+fn describe_coin(coin: &Coin, about: &About) -> Value {
+    let mut name = coin.name.clone();
+    if let Some(first) = name.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    let symbol = coin.params.currency.symbol();
+    json!({
+        "type": symbol,
+        "name": name,
+        "symbol": symbol,
+        "family": about.family,
+        "algorithm": about.algorithm,
+    })
 }
 
 /// The stratum ports of this node.
@@ -129,7 +156,7 @@ fn payment_processing(overview: &Overview<'_>) -> Value {
     let window = window.filter(|_| scheme == Some("pplns"));
     json!({
         "enabled": overview.pool.payouts.paused_reason.is_none(),
-        "minimumPayment": overview.threshold_xel(),
+        "minimumPayment": overview.threshold(),
         "payoutScheme": scheme.map(str::to_uppercase),
         "payoutSchemeConfig": window.map(|window| json!({ "factor": number(window) })),
     })

@@ -7,8 +7,10 @@ use std::collections::HashMap;
 use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::request::Parts;
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::LedgerView;
 
+use super::pools::Pools;
 use crate::app::App;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_visible;
@@ -17,16 +19,17 @@ use crate::parameters::places::{OfMiner, Place};
 use crate::problem::{self, Problem};
 use crate::typed::shorten;
 
-/// The pool id if none is configured.
-const POOL_ID_DEFAULT: &str = "xelis";
-
 /// Miningcore's default page size.
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;
 
+/// A request, with the state of the coin that its pool id stands for.
+pub(super) struct Routed(pub(super) App, pub(super) Request);
+
 /// A request for a pool id that is configured.
 pub(super) struct Request {
-    /// The id in the path, or the first configured id if the path has none.
+    /// The id in the path.
     pub(super) pool_id: String,
+    pub(super) currency: Currency,
     address: Option<String>,
     query: Vec<(String, String)>,
     is_v2: bool,
@@ -43,21 +46,24 @@ pub(super) enum Scope<'a> {
     Nobody,
 }
 
-impl FromRequestParts<App> for Request {
+impl FromRequestParts<Pools> for Routed {
     type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let path = Path::<HashMap<String, String>>::from_request_parts(parts, app).await;
+    async fn from_request_parts(parts: &mut Parts, pools: &Pools) -> Result<Self, Problem> {
+        let path = Path::<HashMap<String, String>>::from_request_parts(parts, pools).await;
         let Path(mut path) =
             path.map_err(|_| Problem::new(problem::BAD_PATH, "the path is not valid UTF-8"))?;
-        let Query(query) = Query::try_from_uri(&parts.uri)
+        let Query(query) = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri)
             .map_err(|_| Problem::parameter("", "the query string is malformed"))?;
-        Ok(Self {
-            pool_id: pool_id(&app.about.miningcore_pool_ids, path.remove("pool"))?,
+        let pool = pools.find(path.remove("pool").unwrap_or_default()).await?;
+        let request = Request {
+            pool_id: pool.id,
+            currency: pool.coin.params.currency,
             address: path.remove("address").map(OfMiner::read).transpose()?,
             query,
             is_v2: parts.uri.path().starts_with("/api/v2/"),
-        })
+        };
+        Ok(Self(pool.app, request))
     }
 }
 
@@ -127,20 +133,5 @@ impl Request {
             .iter()
             .filter(move |(name, value)| name.eq_ignore_ascii_case(key) && !value.is_empty())
             .map(|(_, value)| value.as_str())
-    }
-}
-
-fn pool_id(configured: &[String], requested: Option<String>) -> Result<String, Problem> {
-    let first = configured.first().map_or(POOL_ID_DEFAULT, String::as_str);
-    match requested {
-        None => Ok(first.to_owned()),
-        Some(id) if id == first || configured.contains(&id) => Ok(id),
-        Some(id) => {
-            let detail = format!(
-                "unknown pool id \"{}\"; use \"{first}\", or add the id to public.miningcore_pool_ids",
-                shorten(&id)
-            );
-            Err(Problem::new(problem::UNKNOWN_PATH, detail))
-        }
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings};
 use raftpool_ledger::settings::{offer, offered};
 use schemars::JsonSchema;
@@ -19,6 +20,32 @@ const SCHEMES: &[(&str, &str)] = &[
     ("pps", "PPS"),
     ("fpps", "FPPS"),
 ];
+
+/// The settings that apply to all coins, and that only the default coin has.
+const POOL_WIDE: [&str; 2] = ["registration", "operator_second_factor"];
+
+impl SettingsSection {
+    /// The defaults for a coin; [`Default`] gives those of the default coin.
+    pub fn for_coin(params: &CoinParams) -> Self {
+        Self {
+            payout_threshold_atomic: default_threshold_atomic(params),
+            payout_payees_max: params.payees_max,
+            ..Self::default()
+        }
+    }
+}
+
+/// The panel's form for a coin.
+pub(crate) fn fields(params: &CoinParams) -> Vec<SettingField> {
+    let mut fields = all_fields(params.currency.symbol());
+    fields.retain(|field| params.id.is_default() || !POOL_WIDE.contains(&field.key));
+    fields
+}
+
+/// A tenth of a coin.
+fn default_threshold_atomic(params: &CoinParams) -> u64 {
+    params.currency.one_atomic().div_ceil(10)
+}
 
 /// A row is a field of the ledger's [`Settings`] with the text of the reference, its type and default in
 /// the configuration, and its input, label and perhaps a hint in the panel.
@@ -65,9 +92,14 @@ macro_rules! settings {
             }
         }
 
-        /// The panel's form.
-        pub(crate) fn fields() -> Vec<SettingField> {
-            let field = |group, key, input, label, hint| SettingField { group, key, input, label, hint };
+        fn all_fields(symbol: &str) -> Vec<SettingField> {
+            let field = |group, key, input: Input, label: &str, hint| {
+                let label = match input {
+                    Amount | AmountOrNone => format!("{label} ({symbol})"),
+                    _ => label.to_owned(),
+                };
+                SettingField { group, key, input, label, hint }
+            };
             vec![
                 field("Schemes and fees", "schemes", SomeOf(SCHEMES), "Schemes offered", ""),
                 $($(field($group, stringify!($key), $input, $label, concat!($($hint)?)),)+)+
@@ -103,19 +135,21 @@ settings! {
             "The pool’s fees are credited to these addresses once a day. The shares must add up to 100%.";
     }
     "Payouts" {
-        /// Payout threshold: the minimum balance for a payout, in atomic units (1e-8 XEL).
-        payout_threshold_atomic: u64 = 10_000_000, Amount, "Payout threshold (XEL)";
+        /// Payout threshold: the minimum balance for a payout, in atomic units.
+        payout_threshold_atomic: u64 = default_threshold_atomic(&CoinParams::DEFAULT),
+            Amount, "Payout threshold";
         /// Minimum time between payouts, in milliseconds.
         payout_interval_ms: u64 = 3_600_000, Number(3), "Payout interval (seconds)";
         /// Maximum number of recipients per transaction.
-        payout_payees_max: u32 = 255, Number(0), "Maximum recipients per payout";
+        payout_payees_max: u32 = CoinParams::DEFAULT.payees_max,
+            Number(0), "Maximum recipients per payout";
         /// Maximum total debited from balances by payouts per UTC day, in atomic units. 0 means no
         /// limit.
-        payout_daily_limit_atomic: u64 = 0, Amount, "Daily limit (XEL)", "Enter 0 for no limit.";
+        payout_daily_limit_atomic: u64 = 0, Amount, "Daily limit", "Enter 0 for no limit.";
         /// Payouts above this amount, in atomic units, require operator approval. If unset, no
         /// payout requires approval; with 0, every payout does.
         payout_approval_above_atomic: Option<u64> = None,
-            AmountOrNone, "Approval above (XEL)",
+            AmountOrNone, "Approval above",
             "Leave empty to disable approvals. Enter 0 to require approval for every payout.";
         /// Whether a payout that requires approval must be approved by two operators.
         payout_two_approvals: bool = false,
@@ -131,7 +165,7 @@ settings! {
         /// Reserve floor, in atomic units. While the reserve is below it, new PPS and FPPS work is
         /// credited under PPLNS.
         reserve_floor_atomic: u64 = 0,
-            Amount, "Floor (XEL)",
+            Amount, "Floor",
             "While the reserve is below this amount, new work is credited under PPLNS.";
     }
     "Incentives" {

@@ -15,7 +15,7 @@ pub struct SettingField {
     pub(super) group: &'static str,
     pub(super) key: &'static str,
     pub(super) input: Input,
-    pub(super) label: &'static str,
+    pub(super) label: String,
     pub(super) hint: &'static str,
 }
 

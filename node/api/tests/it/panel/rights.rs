@@ -120,7 +120,7 @@ async fn every_role_reads_everything_and_nobody_else_anything() -> anyhow::Resul
     let document: Value = serde_json::from_str(&raftpool_api::panel::openapi_json())?;
     let paths = document["paths"].as_object().expect("paths").iter();
     let paths: Vec<_> = paths.filter(|(_, item)| item["get"].is_object()).collect();
-    assert_eq!(paths.len(), 25);
+    assert_eq!(paths.len(), 26);
     for (path, _) in paths {
         let path = path.replace("/admin/v1", "").replace("{address}", ALICE);
         let path = path

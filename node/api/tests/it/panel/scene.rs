@@ -5,19 +5,20 @@ use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, ensure};
 use raftpool_api::panel::{PanelConfig, PanelParts, PanelServer};
-use raftpool_api::{AdminParts, ApiTls};
+use raftpool_api::{AdminCoinParts, AdminParts, ApiTls};
 use raftpool_ledger::cluster::{
     BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
 };
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Command, CredentialKind, Role, Settings};
-use raftpool_ledger::testing::{MemoryCluster, create_user, log_in, register_user};
+use raftpool_ledger::testing::{MemoryCluster, SAMPLE_COIN, create_user, log_in, register_user};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use crate::socket::{AdminSocket, parts};
+use crate::socket::{AdminSocket, coin_parts, parts};
 use crate::support::{NOW_MS, TestPool};
 
 /// From the least to the greatest; their ids count from 1.
@@ -52,10 +53,14 @@ impl Scene {
             inner: pool.cluster.clone(),
             first: Mutex::default(),
         });
+        let default = AdminCoinParts {
+            issuer: pool.issuer.clone(),
+            ..coin_parts(CoinId::DEFAULT)
+        };
         let parts = AdminParts {
             cluster: cluster.clone(),
             clock: pool.clock.clone(),
-            issuer: pool.issuer.clone(),
+            coins: vec![default, coin_parts(SAMPLE_COIN)],
             accounts: pool.accounts.clone(),
             ..parts(&pool.cluster)
         };

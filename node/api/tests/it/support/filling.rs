@@ -154,6 +154,7 @@ impl TestPool {
             fee_atomic: 800,
             reference_topoheight: 300,
             term: 1,
+            coin_data: Vec::new(),
         }))?;
         Ok(())
     }

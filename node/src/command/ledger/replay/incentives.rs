@@ -13,11 +13,12 @@ use raftpool_ledger::view::EntryKind::{self, BonusPaid, CommissionsPaid, Rebates
 use raftpool_ledger::view::{account_name, entry_kind_name};
 use ruint::aliases::U256;
 
-use crate::amount::xel;
+use crate::pool_coin::PoolCoin;
 
 /// What is kept of the rows so far.
 #[derive(Default)]
 pub(super) struct Recount {
+    pub(super) coin: PoolCoin,
     unfinished_day: Option<u64>,
     rules: Vec<RulesRow>,
     /// Of the entry whose lines follow: the day that it credits, or else that of its time.
@@ -184,9 +185,8 @@ impl Recount {
 
     fn compare(&mut self, whose: &str, day: u64, what: &str, found: u128, computed: u128) {
         if found != computed {
-            let (found, computed) = (xel(found), xel(computed));
-            let problem =
-                format!("{whose}, day {day}: {what} is {found} XEL, expected {computed} XEL");
+            let (found, computed) = (self.coin.amount(found), self.coin.amount(computed));
+            let problem = format!("{whose}, day {day}: {what} is {found}, expected {computed}");
             self.problems.push(problem);
         }
     }

@@ -211,6 +211,15 @@ fn a_fixed_difficulty_never_moves_but_is_bounded() {
 }
 
 #[test]
+fn a_change_of_load_outdates_the_job_until_the_next_one() {
+    let (mut vardiff, now) = started(100);
+    let shortest = Duration::from_secs(20);
+    assert!(!vardiff.is_outdated(Duration::ZERO) && vardiff.is_outdated(shortest));
+    assert_eq!(vardiff.next_job(shortest, now), 400);
+    assert!(vardiff.is_outdated(Duration::ZERO) && !vardiff.is_outdated(shortest));
+}
+
+#[test]
 fn nothing_more_is_decided_until_a_change_was_sent() {
     let (mut vardiff, now) = started(100);
     for step in 1..=50 {

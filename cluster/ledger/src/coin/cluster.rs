@@ -1,0 +1,50 @@
+//! The cluster handle of one coin.
+
+use std::sync::Arc;
+
+use super::{CoinId, CoinState};
+use crate::Cluster;
+use crate::cluster::{
+    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
+};
+use crate::command::Command;
+
+/// A handle that proposes commands for one coin and reads that coin's records.
+pub struct CoinCluster {
+    cluster: Arc<dyn Cluster>,
+    coin: CoinId,
+}
+
+impl CoinCluster {
+    /// The handle of `coin`, given the cluster's own handle, which is that of the default coin.
+    pub fn of(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
+        match coin.is_default() {
+            true => cluster,
+            false => Arc::new(Self { cluster, coin }),
+        }
+    }
+}
+
+impl Cluster for CoinCluster {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        let coin = self.coin.field();
+        self.cluster.propose(Command { coin, ..command })
+    }
+
+    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+        self.cluster
+            .read(&mut |state| query(&CoinState::new(state, self.coin)))
+    }
+
+    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
+        self.cluster.linearize()
+    }
+
+    fn leadership(&self) -> Leadership {
+        self.cluster.leadership()
+    }
+
+    fn watch(&self) -> BoxStream<ClusterEvent> {
+        self.cluster.watch()
+    }
+}

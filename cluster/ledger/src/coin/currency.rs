@@ -1,0 +1,126 @@
+//! The unit in which amounts of a coin are shown.
+
+use std::fmt;
+
+/// Longest symbol.
+const SYMBOL_BYTES_MAX: usize = 8;
+/// With more, one coin would not fit into 63 bits.
+const DECIMALS_MAX: u32 = 18;
+
+/// A symbol and a number of decimals.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Currency {
+    /// Padded with zeros.
+    symbol: [u8; SYMBOL_BYTES_MAX],
+    decimals: u32,
+}
+
+impl Currency {
+    /// `None` unless the symbol has 1 to 8 capital letters and digits, and there are at most 18 decimals.
+    pub const fn new(symbol: &str, decimals: u32) -> Option<Self> {
+        let text = symbol.as_bytes();
+        if text.is_empty() || text.len() > SYMBOL_BYTES_MAX || decimals > DECIMALS_MAX {
+            return None;
+        }
+        let (mut symbol, mut place) = ([0; SYMBOL_BYTES_MAX], 0);
+        while place < text.len() {
+            if !text[place].is_ascii_uppercase() && !text[place].is_ascii_digit() {
+                return None;
+            }
+            symbol[place] = text[place];
+            place += 1;
+        }
+        Some(Self { symbol, decimals })
+    }
+
+    /// The ticker symbol, such as "XEL".
+    pub fn symbol(&self) -> &str {
+        let padded = std::str::from_utf8(&self.symbol).unwrap_or_default();
+        padded.trim_end_matches('\0')
+    }
+
+    /// One coin is 10^decimals atomic units.
+    pub const fn decimals(self) -> u32 {
+        self.decimals
+    }
+
+    /// The atomic units of one coin.
+    pub const fn one_atomic(self) -> u64 {
+        10_u64.pow(self.decimals)
+    }
+
+    /// An amount of atomic units in this currency.
+    pub fn amount(self, atomic: impl Into<u128>) -> Amount {
+        Amount {
+            atomic: atomic.into(),
+            currency: self,
+        }
+    }
+}
+
+impl fmt::Debug for Currency {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.symbol())
+    }
+}
+
+/// An amount for messages. It displays exactly and without trailing zeros: "0.4343 XEL".
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Amount {
+    /// The amount in atomic units.
+    pub atomic: u128,
+    /// Its currency.
+    pub currency: Currency,
+}
+
+impl Amount {
+    /// The number of coins with all decimals and without the symbol: "0.43430000".
+    pub fn fixed(self) -> String {
+        let one = u128::from(self.currency.one_atomic());
+        let (whole, fraction) = (self.atomic / one, self.atomic % one);
+        match self.currency.decimals as usize {
+            0 => whole.to_string(),
+            width => format!("{whole}.{fraction:0width$}"),
+        }
+    }
+
+    /// The number of coins without trailing zeros and without the symbol: "0.4343".
+    pub fn number(self) -> String {
+        let fixed = self.fixed();
+        match fixed.contains('.') {
+            true => fixed.trim_end_matches('0').trim_end_matches('.').to_owned(),
+            false => fixed,
+        }
+    }
+}
+
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&format!("{} {}", self.number(), self.currency.symbol()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_are_exact_at_any_number_of_decimals() {
+        let shown = |decimals, atomic: u64| {
+            let currency = Currency::new("ABC", decimals).unwrap();
+            currency.amount(atomic).to_string()
+        };
+        assert_eq!(shown(8, 43_430_000), "0.4343 ABC");
+        assert_eq!(shown(12, 600_000_000_001), "0.600000000001 ABC");
+        assert_eq!(shown(12, 10_000_000_000_000), "10 ABC");
+        assert_eq!(shown(0, 100), "100 ABC");
+        assert_eq!(shown(8, 0), "0 ABC");
+    }
+
+    #[test]
+    fn invalid_symbols_and_decimals_are_rejected() {
+        for (symbol, decimals) in [("", 8), ("abc", 8), ("A B", 8), ("ABCDEFGHI", 8), ("A", 19)] {
+            assert_eq!(Currency::new(symbol, decimals), None, "{symbol}");
+        }
+    }
+}

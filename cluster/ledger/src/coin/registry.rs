@@ -1,0 +1,149 @@
+//! The list of the pool's coins, and the command that extends it.
+
+use super::{Coin, CoinId, CoinParams, CoinState, Currency};
+use crate::check::invalid;
+use crate::command::{AddCoin, ChangeSettings, CoinDefinition, Settings};
+use crate::draft::Draft;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::damaged;
+use crate::stop::Stop;
+use crate::text::is_plain;
+use crate::{Outcome, Rejection, key, settings};
+
+/// Commands that concern every coin, such as a rewind, must stay small.
+const COINS_MAX: usize = 16;
+/// The payments of a batch of shares are computed in 128 bits.
+pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
+const OPEN_PAYOUTS_LIMIT: u32 = 64;
+
+/// Adds a coin with its first settings. Adding the same coin again changes nothing.
+pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, Stop> {
+    let definition = command.coin.clone().unwrap_or_default();
+    let coin = check(&definition)?;
+    let coins = draft.view().coins()?;
+    if coins.contains(&coin) {
+        return Ok(Outcome::Done);
+    }
+    let is_taken = |other: &Coin| {
+        other.params.id == coin.params.id
+            || other.name == coin.name
+            || other.params.currency.symbol() == definition.symbol
+    };
+    if coins.iter().any(is_taken) {
+        return Err(invalid("coin", "has the id, name or symbol of another coin").into());
+    }
+    if coins.len() >= COINS_MAX {
+        return Err(invalid("coin", format!("exceeds the limit of {COINS_MAX} coins")).into());
+    }
+    draft.change(key::coins(), |record| {
+        record.coins.push(definition);
+        Ok(())
+    })?;
+    let first_settings = ChangeSettings {
+        settings: command.settings.as_deref().cloned(),
+        reason: command.reason.clone(),
+        replaces: None,
+    };
+    draft.in_coin(coin.params.id, |draft| {
+        settings::change(draft, &first_settings)
+    })
+}
+
+fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
+    let is_name_part = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
+    let CoinDefinition {
+        name, display_name, ..
+    } = definition;
+    let income_atomic = definition.expected_income_max_atomic;
+    let rules = [
+        ("id", (2..=255).contains(&definition.id), "2 to 255"),
+        (
+            "name",
+            (1..=24).contains(&name.len()) && name.bytes().all(is_name_part),
+            "1 to 24 lower-case letters, digits and hyphens",
+        ),
+        (
+            "display_name",
+            (1..=40).contains(&display_name.len()) && is_plain(display_name),
+            "one line of 1 to 40 bytes",
+        ),
+        (
+            "supply_max_atomic",
+            (1..1 << 63).contains(&definition.supply_max_atomic),
+            "above 0 and below 2^63",
+        ),
+        (
+            "expected_income_max_atomic",
+            (1..=EXPECTED_INCOME_LIMIT_ATOMIC).contains(&income_atomic),
+            "1 to 2^46",
+        ),
+        (
+            "payees_max",
+            (1..=255).contains(&definition.payees_max),
+            "1 to 255",
+        ),
+        (
+            "open_payouts_max",
+            (1..=OPEN_PAYOUTS_LIMIT).contains(&definition.open_payouts_max),
+            "1 to 64",
+        ),
+        (
+            "network_blocks_kept",
+            definition.network_blocks_kept > 0,
+            "above 0",
+        ),
+    ];
+    if let Some((field, _, expected)) = rules.iter().find(|(_, holds, _)| !holds) {
+        return Err(invalid(field, format!("must be {expected}")));
+    }
+    let problem = "must be 1 to 8 capital letters and digits, with at most 18 decimals";
+    Coin::from_definition(definition).ok_or_else(|| invalid("symbol", problem))
+}
+
+/// The pool's coins. Every method fails only when the state cannot be read, unless it says otherwise.
+impl LedgerView<'_> {
+    /// The coin whose records this view reads.
+    pub fn coin_id(&self) -> CoinId {
+        self.state.coin()
+    }
+
+    /// Every coin in the order in which they were added, beginning with the default coin.
+    pub fn coins(&self) -> ViewResult<Vec<Coin>> {
+        let mut coins = vec![Coin::default()];
+        for definition in self.load(key::coins())?.unwrap_or_default().coins {
+            coins.push(Coin::from_definition(&definition).ok_or_else(|| damaged("coin"))?);
+        }
+        Ok(coins)
+    }
+
+    /// The coin of this view; `None` if it has not been added.
+    pub fn coin(&self) -> ViewResult<Option<Coin>> {
+        let mut coins = self.coins()?.into_iter();
+        Ok(coins.find(|coin| coin.params.id == self.coin_id()))
+    }
+
+    /// The parameters of this view's coin; `None` if it has not been added.
+    pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
+        match self.coin_id().is_default() {
+            true => Ok(Some(CoinParams::DEFAULT)),
+            false => Ok(self.coin()?.map(|coin| coin.params)),
+        }
+    }
+
+    /// The currency of this view's coin. It is an error if the coin has not been added.
+    pub fn currency(&self) -> ViewResult<Currency> {
+        let params = self.coin_params()?.ok_or_else(|| damaged("coin"))?;
+        Ok(params.currency)
+    }
+
+    /// The default coin's settings, which hold the pool-wide ones; all zero before the first.
+    pub fn pool_settings(&self) -> ViewResult<Settings> {
+        let settings = self.in_coin(CoinId::DEFAULT, |view| view.settings())?;
+        Ok(settings.unwrap_or_default())
+    }
+
+    /// Reads another coin's records as of the same moment.
+    pub fn in_coin<T>(&self, coin: CoinId, read: impl FnOnce(&LedgerView<'_>) -> T) -> T {
+        read(&LedgerView::new(&CoinState::new(self.state, coin)))
+    }
+}

@@ -1,0 +1,158 @@
+//! Payouts on a chain without nonces, which are bound to wallet outputs (promise P3).
+//!
+//! The chain spends an output once, and every variant of a payout spends its first input, the anchor.
+//! Open payouts share no input, so they do not affect each other, and a miner may be in several.
+//!
+//! A payout that was abandoned by force can execute while its anchor is unspent. Until the leader has seen
+//! the anchor spent, its payees and inputs are therefore available only to a payout with the same anchor:
+//! at most one of the two executes.
+
+use std::collections::BTreeSet;
+
+use raftpool_proto::ledger as row;
+
+use crate::Rejection;
+use crate::check::{check_hash, hex, invalid};
+use crate::command::{ExecutedSpend, ReservePayout};
+use crate::draft::Draft;
+use crate::payouts::open::{all_open, find, withdraw};
+use crate::stop::Stop;
+
+/// Most inputs of one transaction.
+const INPUTS_MAX: usize = 256;
+
+pub(crate) fn needs_version_9(command: &ReservePayout) -> bool {
+    !command.inputs.is_empty()
+        || command.reserved_height > 0
+        || command.continues_round
+        || !command.defunct_payout_ids.is_empty()
+}
+
+pub(crate) fn is_of_version_9(spend: &ExecutedSpend) -> bool {
+    !spend.inputs.is_empty() || spend.amount_atomic > 0 || spend.is_written_off
+}
+
+/// Whether at most one of two payouts can execute.
+pub(super) fn share_slot(one: &row::Payout, other: &row::Payout) -> bool {
+    match (one.inputs.first(), other.inputs.first()) {
+        (None, None) => one.nonce == other.nonce,
+        (anchor, others) => anchor == others,
+    }
+}
+
+/// Checks the inputs of a reservation, and forgets the abandoned payouts that it declares defunct.
+pub(super) fn bind(
+    draft: &Draft<'_>,
+    head: &mut row::PayoutHead,
+    command: &ReservePayout,
+) -> Result<(), Stop> {
+    let executable = &mut head.executable_abandoned_ids;
+    executable.retain(|id| !command.defunct_payout_ids.contains(id));
+    if !command.inputs.is_empty() {
+        check_form(draft, &command.inputs)?;
+        if command.nonce != command.payout_id {
+            return Err(invalid("nonce", "must equal the ID of a payout with inputs").into());
+        }
+    }
+    for open in all_open(draft)? {
+        if open.inputs.is_empty() {
+            return Err(Rejection::PayoutOpen(open.id).into());
+        }
+        check_disjoint(command, &open)?;
+    }
+    for id in executable {
+        let abandoned = find(draft, *id)?;
+        if abandoned.inputs.first() == command.inputs.first() {
+            continue;
+        }
+        check_disjoint(command, &abandoned)?;
+        let is_payee =
+            |address: &&String| abandoned.payees.iter().any(|it| it.address == **address);
+        if let Some(address) = command.payees.iter().map(|it| &it.address).find(is_payee) {
+            let problem = format!(
+                "{address} may still be paid by abandoned payout {id}, so the anchor must be the same"
+            );
+            return Err(invalid("payees", problem).into());
+        }
+    }
+    Ok(())
+}
+
+fn check_form(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> {
+    if draft.coin.id.is_default() {
+        return Err(invalid("inputs", "must be empty: this coin has nonces"));
+    }
+    if inputs.len() > INPUTS_MAX || BTreeSet::from_iter(inputs).len() < inputs.len() {
+        let problem = format!("must be at most {INPUTS_MAX} different outputs");
+        return Err(invalid("inputs", problem));
+    }
+    inputs
+        .iter()
+        .try_for_each(|input| check_hash("inputs", input))
+}
+
+fn check_disjoint(command: &ReservePayout, other: &row::Payout) -> Result<(), Rejection> {
+    match command.inputs.iter().find(|it| other.inputs.contains(it)) {
+        Some(input) => {
+            let problem = format!("{} belongs to payout {}", hex(input), other.id);
+            Err(invalid("inputs", problem))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Checks what a transaction with inputs says about its payees.
+pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<(), Rejection> {
+    if spend.inputs.is_empty() {
+        return Err(invalid("inputs", "must not be empty"));
+    }
+    check_form(draft, &spend.inputs)?;
+    let amounts = spend.payees.iter().map(|it| u128::from(it.amount_atomic));
+    let expected = match spend.is_written_off {
+        true => 0,
+        false => spend.amount_atomic,
+    };
+    if amounts.sum::<u128>() != u128::from(expected) {
+        let problem = format!("must add up to {}", draft.coin.currency.amount(expected));
+        return Err(invalid("payees", problem));
+    }
+    Ok(())
+}
+
+/// Prepares for recording a transaction that is not in the ledger: ends the open payout whose anchor it
+/// spent, so that its payees are charged from the amounts that were in flight.
+pub(super) fn make_room(draft: &mut Draft<'_>, spend: &ExecutedSpend) -> Result<(), Stop> {
+    let is_spent = |it: &row::Payout| {
+        it.inputs
+            .first()
+            .is_some_and(|it| spend.inputs.contains(it))
+    };
+    let (mut spent, others): (Vec<_>, Vec<_>) = all_open(draft)?.into_iter().partition(is_spent);
+    // The journal has one entry per command and kind.
+    if let [first, second, ..] = &spent[..] {
+        let (first, second) = (first.id, second.id);
+        let problem = format!(
+            "include the anchors of payouts {first} and {second}: cancel or abandon them first"
+        );
+        return Err(invalid("inputs", problem).into());
+    }
+    if let Some(payout) = spent.pop() {
+        let reason = format!("transaction {} has spent its anchor", hex(&spend.tx_hash));
+        withdraw(draft, payout, &reason)?;
+    }
+    // An unsigned payout may have been cancelled in the lost history, and its amounts paid by this one.
+    for paid in &spend.payees {
+        let miner = draft.get_or_default(&crate::key::miner(&paid.address))?;
+        let holds_amount = |payout: &&row::Payout| {
+            payout.variants == 0 && payout.payees.iter().any(|it| it.address == paid.address)
+        };
+        if miner.balance_atomic < paid.amount_atomic
+            && let Some(payout) = others.iter().find(holds_amount)
+        {
+            let (address, id) = (&paid.address, payout.id);
+            let problem = format!("{address} is also in unsigned payout {id}: cancel it first");
+            return Err(invalid("payees", problem).into());
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,42 @@
+//! A second coin as tests need it.
+
+use super::sample_settings;
+use crate::coin::CoinId;
+use crate::command::command::Body;
+use crate::command::{AddCoin, CoinDefinition, Settings};
+
+/// The id of [`sample_coin`].
+pub const SAMPLE_COIN: CoinId = CoinId::new(2);
+
+/// A coin with 12 decimals, and with the largest amounts that the ledger allows.
+pub fn sample_coin() -> CoinDefinition {
+    CoinDefinition {
+        id: SAMPLE_COIN.number(),
+        name: "monero".into(),
+        display_name: "Monero".into(),
+        symbol: "XMR".into(),
+        decimals: 12,
+        supply_max_atomic: (1 << 63) - 1,
+        expected_income_max_atomic: 1 << 46,
+        payees_max: 15,
+        open_payouts_max: 1,
+        network_blocks_kept: 720,
+    }
+}
+
+/// [`sample_settings`] within the limits of [`sample_coin`].
+pub fn sample_coin_settings() -> Settings {
+    Settings {
+        payout_payees_max: 15,
+        ..sample_settings()
+    }
+}
+
+/// Adds a coin with its first settings.
+pub fn add_coin(coin: CoinDefinition, settings: Settings) -> Body {
+    Body::AddCoin(AddCoin {
+        coin: Some(coin),
+        settings: Some(Box::new(settings)),
+        reason: "test".into(),
+    })
+}

@@ -1,0 +1,46 @@
+//! A second coin on a real node.
+
+use raftpool_ledger::cluster::ProposeError;
+use raftpool_ledger::coin::CoinCluster;
+use raftpool_ledger::testing::{
+    SAMPLE_COIN, add_coin, credit_shares, sample_coin, sample_coin_settings, sample_share,
+};
+use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
+
+use crate::common::*;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = start(directory.path()).await;
+    found(&node).await;
+    let second = CoinCluster::of(node.clone(), SAMPLE_COIN);
+    let add = command(add_coin(sample_coin(), sample_coin_settings()));
+    // The same id as `batch(1)`, and a share that is rejected.
+    let shares = ["x", "y", ""].map(|miner| sample_share(miner, 10, 1_000_000));
+    let other = command(credit_shares(1, shares.into()));
+
+    node.finalize(COINS_VERSION - 1, "otto", "-").await.unwrap();
+    let early = [
+        node.propose(add.clone()).await,
+        second.propose(other.clone()).await,
+    ];
+    for result in early {
+        let Err(ProposeError::NotAccepted(reason)) = result else {
+            panic!("{result:?}");
+        };
+        assert_says(reason, "requires command version 9");
+    }
+    node.finalize(COINS_VERSION, "otto", "-").await.unwrap();
+    assert_eq!(node.propose(add).await.unwrap().outcome, Outcome::Done);
+
+    // Promise P2: each is credited once, and a repetition has the outcome of its own coin.
+    for _ in 0..2 {
+        assert_one_credited(&credit(&node, 1).await.unwrap());
+        let outcome = second.propose(other.clone()).await.unwrap().outcome;
+        let is_own = matches!(outcome, Outcome::SharesCredited { credited: 2, .. });
+        assert!(is_own, "{outcome:?}");
+    }
+    assert_eq!(summary(&node).1, 1);
+    node.shutdown().await;
+}

@@ -1,0 +1,65 @@
+// The coin switch, on a running pool with two coins. It is not part of run.mjs, whose pool has one.
+// Start `raftpool demo --coins xelis,monero`, then run `node e2e/coins.mjs http://127.0.0.1:PORT`.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { launch, measures, settled } from "./browser.mjs";
+import { look } from "./look.mjs";
+import { PAGES, SHIFT_MAX } from "./pages.mjs";
+import { button, visit } from "./person.mjs";
+
+if (!URL.canParse(process.argv[2])) {
+  console.error("usage: node e2e/coins.mjs URL_OF_THE_POOL");
+  process.exit(2);
+}
+const { origin } = new URL(process.argv[2]);
+const { coins } = await (await fetch(`${origin}/api/v1/coins`)).json();
+assert.ok(coins.length > 1, "the pool has only one coin");
+const [first, second] = coins;
+const world = { browser: null };
+
+before(async () => {
+  world.browser = await launch();
+});
+after(() => world.browser?.close());
+
+const PATHS = { home: PAGES.home, start: "/start", blocks: PAGES.blocks, payouts: PAGES.payouts };
+for (const [name, path] of Object.entries(PATHS)) {
+  test(`${name} switches to ${second.name} and back`, () =>
+    visit(world, async function switchCoins(page) {
+      await page.goto(origin + path);
+      await arrive(page, first, second);
+      await look(page, `coins_${name}_${first.name}`);
+      await choose(page, first, second, `/coins/${second.name}${path}`);
+      await look(page, `coins_${name}_${second.name}`);
+      await choose(page, second, first, path);
+    }));
+}
+
+test("an unknown coin lists the pool's coins", () =>
+  visit(world, async function unknownCoin(page) {
+    await page.goto(`${origin}/coins/nothing/blocks`);
+    await linkTo(page.getByRole("main"), second).waitFor();
+    await look(page, "coins_unknown");
+  }));
+
+const switchOf = (page, coin) => button(page, `Coin: ${coin.display_name}`);
+const linkTo = (within, coin) => within.getByRole("link", { name: coin.display_name });
+
+async function choose(page, from, to, path) {
+  await switchOf(page, from).click();
+  await linkTo(page.getByRole("dialog", { name: "Coin" }), to).click();
+  await page.waitForURL(origin + path);
+  await arrive(page, to, from);
+}
+
+/** The page of `coin` has loaded without moving, and shows no amount of `other`. */
+async function arrive(page, coin, other) {
+  await switchOf(page, coin).waitFor();
+  await settled(page);
+  const { shift, moved } = await measures(page);
+  assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
+  assert.doesNotMatch(
+    await page.getByRole("main").innerText(),
+    new RegExp(`\\b${other.symbol}\\b`),
+  );
+}

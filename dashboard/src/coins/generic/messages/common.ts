@@ -1,0 +1,15 @@
+import type { CoinWords } from "../../types";
+
+export const words = {
+  problems: {
+    shape: "This address is too long or contains invalid characters.",
+  },
+  maturing:
+    "Recent blocks can still be replaced. Once a block is stable, its actual reward is credited.",
+  payouts:
+    "Each payout is signed and stored on a majority of the nodes before it is sent, so it is paid exactly once even if a node fails.",
+  paidTwice:
+    "No. The signed transaction is stored on a majority of the nodes before it is sent. After a failover, the new leader continues with the same transaction.",
+  paidTwiceOnOneNode:
+    "No. The signed transaction is stored before it is sent, and the blockchain executes it only once.",
+} as const satisfies CoinWords;

@@ -1,0 +1,13 @@
+import type { Translation } from "@/lib/translation";
+import type * as english from "../common";
+
+export const words = {
+  problems: {
+    shape: "此地址过长或包含无效字符。",
+  },
+  maturing: "新区块仍可能被替换。区块稳定后，实际奖励随即入账。",
+  payouts: "每笔支付都先签名并保存到多数节点，然后才发出，因此即使节点故障，也恰好支付一次。",
+  paidTwice:
+    "不会。已签名的交易先保存到多数节点再发出。故障切换后，新的主节点会继续处理同一笔交易。",
+  paidTwiceOnOneNode: "不会。已签名的交易先保存再发出，在区块链上只会执行一次。",
+} satisfies Translation<typeof english.words>;

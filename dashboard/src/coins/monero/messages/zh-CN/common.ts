@@ -1,0 +1,15 @@
+import type { Translation } from "@/lib/translation";
+import type * as english from "../common";
+
+export const words = {
+  problems: {
+    shape: "Monero 地址为 95 个字符（集成地址为 106 个），不含 0、O、I 和 l。",
+  },
+  maturing: "新区块仍可能被替换。经过 60 个区块后奖励解锁并入账。",
+  payouts:
+    "每笔支付都先签名并保存到多数节点，然后才发出。其花费的输出只能使用一次，因此即使节点故障，也恰好支付一次。",
+  paidTwice:
+    "不会。已签名的交易先保存到多数节点再发出，其花费的输出只能使用一次。故障切换后，新的主节点会继续处理同一笔交易。",
+  paidTwiceOnOneNode: "不会。已签名的交易先保存再发出，其花费的输出只能使用一次。",
+  payees: "集成地址通过单独的交易支付。",
+} satisfies Translation<typeof english.words>;

@@ -1,0 +1,19 @@
+import type { Adapter } from "../types";
+import { checkAddress } from "./address";
+import { words } from "./messages/common";
+
+const xelis: Adapter = {
+  checkAddress: (text, prefix) => {
+    const check = checkAddress(text, prefix);
+    return check.ok ? check : { ok: false, problem: words.problems[check.problem] };
+  },
+  leadingChars: 10,
+  placeholder: (prefix = "xel") => `${prefix}:…`,
+  walletsUrl: "https://xelis.io/resources",
+  protocols: { stratum: "Stratum", xatum: "Xatum", getwork: "getwork" },
+  words,
+  miners: () => import("./miners"),
+  signing: () => import("./signing"),
+};
+
+export default xelis;

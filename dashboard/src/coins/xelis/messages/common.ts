@@ -1,0 +1,28 @@
+import type { CoinWords } from "../../types";
+
+export const words = {
+  problems: {
+    no_prefix: "An address starts with xel: (or xet: on test networks).",
+    wrong_network: "This address belongs to a different network than the pool.",
+    upper_case: "An address must be in lower case.",
+    mistyped: "Invalid address: the checksum does not match. Check for typos.",
+    data_too_long: "This integrated address contains more data than the pool supports (280 bytes).",
+    unknown_kind: "Unknown address type.",
+    wrong_length: "This address has the wrong length.",
+    empty_key: "This address has an empty key, so funds sent to it could never be spent.",
+  },
+  maturing:
+    "Recent blocks can still be reordered. After 24 heights a block is stable, and its actual reward is credited.",
+  payouts:
+    "Each payout is signed and stored on a majority of the nodes before it is sent. It uses a nonce that the blockchain executes only once, so it is paid exactly once even if a node fails.",
+  paidTwice:
+    "No. The signed transaction is stored on a majority of the nodes before it is sent, and it uses a nonce that the blockchain executes only once. After a failover, the new leader continues with the same transaction.",
+  paidTwiceOnOneNode:
+    "No. The signed transaction is stored before it is sent, and it uses a nonce that the blockchain executes only once.",
+  late: {
+    blocks:
+      "XELIS rewards blocks that arrive a few heights late, so shares on older block templates count in full. This table shows the results by delay.",
+    shares:
+      "Yes. A share up to three heights late counts in full, because XELIS also rewards late blocks.",
+  },
+} as const satisfies CoinWords;

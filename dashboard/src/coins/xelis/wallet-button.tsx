@@ -1,0 +1,57 @@
+import { Wallet } from "lucide-react";
+import { useEffect, useEffectEvent, useState } from "react";
+import { SPAN } from "@/lib/time";
+import { Button } from "@/ui/button";
+import { Problem } from "@/ui/form";
+import { setup } from "./messages/setup";
+import { signInWallet, type WalletStage } from "./xswd";
+
+/** People have to find and unlock their wallet; no text is good for longer. */
+const WAIT_MAX_MS = 10 * SPAN.MINUTE;
+
+/** Asks the wallet on this device, and only on a click: browsers warn of pages that look around. */
+export function WalletButton({
+  text,
+  onSigned,
+}: {
+  text: string;
+  onSigned: (signature: string) => void;
+}) {
+  const [stage, setStage] = useState<WalletStage | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const isWaiting = stage !== null;
+  const hear = useEffectEvent(onSigned);
+  useEffect(() => {
+    if (!isWaiting) return;
+    const left = new AbortController();
+    const signal = AbortSignal.any([left.signal, AbortSignal.timeout(WAIT_MAX_MS)]);
+    setProblem(null);
+    signInWallet(text, setStage, signal).then(
+      (signature) => {
+        setStage(null);
+        hear(signature);
+      },
+      (error: Error) => {
+        if (left.signal.aborted) return;
+        setStage(null);
+        setProblem(error.message);
+      },
+    );
+    return () => left.abort();
+  }, [isWaiting, text]);
+  const { wallet } = setup;
+  return (
+    <div className="flex flex-col items-start gap-2">
+      <p aria-live="polite" className="text-sm text-muted">
+        {stage === null ? wallet.how : wallet.stages[stage]}
+      </p>
+      <Button
+        kind={isWaiting ? "plain" : "primary"}
+        onClick={() => setStage(isWaiting ? null : "connecting")}
+      >
+        <Wallet size={16} aria-hidden /> {isWaiting ? wallet.stop : wallet.sign}
+      </Button>
+      <Problem>{problem}</Problem>
+    </div>
+  );
+}

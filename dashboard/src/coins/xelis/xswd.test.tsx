@@ -1,0 +1,70 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { setup } from "./messages/setup";
+import { signInWallet } from "./xswd";
+
+const SIGNATURE = "0123456789abcdef".repeat(8);
+const REGISTERED = { id: "ab".repeat(32), result: { success: true } };
+const { problems } = setup.wallet;
+
+afterEach(() => vi.unstubAllGlobals());
+
+/** Asks a wallet whose side of the connection the test plays. */
+function ask() {
+  const sent: unknown[] = [];
+  const socket = {
+    send: (text: string) => sent.push(JSON.parse(text)),
+    close: vi.fn(),
+    onopen: () => {},
+    onclose: () => {},
+    onmessage: (_: { data: string }) => {},
+  };
+  vi.stubGlobal("WebSocket", new Proxy(class {}, { construct: () => socket }));
+  const waiting = new AbortController();
+  const signature = signInWallet("the text", () => {}, waiting.signal);
+  const say = (answer: unknown) => socket.onmessage({ data: JSON.stringify(answer) });
+  return { socket, sent, say, signature, waiting };
+}
+
+test("the page wants one permission, asks only once it is let in, and then leaves", async () => {
+  const { socket, sent, say, signature } = ask();
+  socket.onopen();
+  expect(sent).toMatchObject([{ url: location.origin, permissions: ["sign_data"] }]);
+  say(REGISTERED);
+  expect(sent[1]).toEqual({
+    jsonrpc: "2.0",
+    id: 1,
+    method: "wallet.sign_data",
+    params: "the text",
+  });
+  say({ id: 1, result: SIGNATURE });
+  expect(await signature).toBe(SIGNATURE);
+  expect(socket.close).toHaveBeenCalled();
+});
+
+test.each([
+  [[{ id: null, error: { kind: "PERMISSION_DENIED", message: "any" } }], problems.denied],
+  [[REGISTERED, { id: 1, error: { message: "locked" } }], problems.refused("locked")],
+  [[REGISTERED, { id: 1, result: "abc" }], problems.garbled],
+  [[null], problems.garbled],
+  [[REGISTERED], problems.closed],
+])("a wallet that says %j and hangs up has not signed", async (answers, words) => {
+  const { socket, say, signature } = ask();
+  socket.onopen();
+  answers.forEach(say);
+  socket.onclose();
+  await expect(signature).rejects.toThrow(words);
+});
+
+test("without a wallet the command line is named", async () => {
+  const { socket, signature } = ask();
+  socket.onclose();
+  await expect(signature).rejects.toThrow(problems.absent);
+});
+
+test("whoever stops waiting takes the question out of the wallet", async () => {
+  const { socket, signature, waiting } = ask();
+  socket.onopen();
+  waiting.abort();
+  await expect(signature).rejects.toThrow(problems.stopped);
+  expect(socket.close).toHaveBeenCalled();
+});

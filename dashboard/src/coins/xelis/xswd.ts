@@ -1,0 +1,95 @@
+// Has a wallet on this machine sign a text over XSWD, the WebSocket interface of XELIS wallets.
+// The page introduces itself, then calls `sign_data`; the wallet asks its user before each answer.
+// Permissions are a list, as wallets read them (xelis_wallet/src/api/xswd/types.rs); XELIS's
+// documentation shows an object, which they refuse.
+
+import { setup } from "./messages/setup";
+import { checkSignature } from "./signature";
+import { poolName } from "@/lib/title";
+
+/** The protocol has no other port, and the page's content security policy names this one. */
+const XSWD_URL = "ws://127.0.0.1:44325/xswd";
+const CALL_ID = 1;
+const DETAIL_LENGTH_MAX = 200;
+
+/** What is waited for: the connection, the user's yes to the page, their yes to the signature. */
+export type WalletStage = "connecting" | "introducing" | "signing";
+
+type Answer = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
+
+/** The signature, or an error in words for people. It waits until `signal` says to stop. */
+export function signInWallet(
+  text: string,
+  onStage: (stage: WalletStage) => void,
+  signal: AbortSignal,
+): Promise<string> {
+  const { problems } = setup.wallet;
+  const socket = connect();
+  if (socket === null) return Promise.reject(new Error(problems.absent));
+  let stage: WalletStage = "connecting";
+  const send = (next: WalletStage, message: object) => {
+    stage = next;
+    onStage(next);
+    socket.send(JSON.stringify(message));
+  };
+  onStage(stage);
+  return new Promise<string>((resolve, reject) => {
+    const fail = (words: string) => reject(new Error(words));
+    signal.addEventListener("abort", () => fail(problems.stopped));
+    socket.onopen = () => send("introducing", application());
+    socket.onerror = () => fail(stage === "connecting" ? problems.absent : problems.closed);
+    socket.onclose = socket.onerror;
+    socket.onmessage = ({ data }) => {
+      const answer = answerIn(data);
+      if (answer.error) return fail(refusalWords(answer.error));
+      if (!answer.result) return fail(problems.garbled);
+      if (stage === "introducing") {
+        const call = { jsonrpc: "2.0", id: CALL_ID, method: "wallet.sign_data", params: text };
+        return send("signing", call);
+      }
+      if (answer.id !== CALL_ID) return;
+      const check = checkSignature(String(answer.result));
+      return check.ok ? resolve(check.signature) : fail(problems.garbled);
+    };
+  }).finally(() => socket.close());
+}
+
+/** Some browsers throw when a page over TLS wants a plain connection. */
+function connect(): WebSocket | null {
+  try {
+    return new WebSocket(XSWD_URL);
+  } catch {
+    return null;
+  }
+}
+
+/** Wallets reject an application whose name is too long. */
+const NAME_BYTES_MAX = 32;
+
+function application() {
+  // A wallet refuses an id that is connected already, as that of another tab would be.
+  const id = crypto.getRandomValues(new Uint8Array(32));
+  const { read } = new TextEncoder().encodeInto(poolName(), new Uint8Array(NAME_BYTES_MAX));
+  return {
+    id: Array.from(id, (byte) => byte.toString(16).padStart(2, "0")).join(""),
+    name: poolName().slice(0, read),
+    description: setup.wallet.purpose,
+    url: location.origin,
+    permissions: ["sign_data"],
+  };
+}
+
+function answerIn(data: unknown): Answer {
+  try {
+    return JSON.parse(String(data)) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+function refusalWords({ kind, message }: NonNullable<Answer["error"]>): string {
+  const { problems } = setup.wallet;
+  if (kind === "PERMISSION_DENIED") return problems.denied;
+  if (typeof message !== "string") return problems.garbled;
+  return problems.refused(message.slice(0, DETAIL_LENGTH_MAX));
+}

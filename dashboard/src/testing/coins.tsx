@@ -1,0 +1,31 @@
+// A pool with a second coin, and the whole site opened at a URL as main.tsx opens it.
+
+import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { RouterProvider } from "@tanstack/react-router";
+import { render } from "@testing-library/react";
+import { openCoin } from "@/app/open-coin";
+import { makeRouter } from "@/app/router";
+import { type Coin, DEFAULT_COIN } from "@/lib/coin";
+import { type Answers, serve } from "./render";
+
+/** It has no folder. */
+export const DOZEN: Coin = { name: "dozen", display_name: "Dozen", symbol: "DZN", decimals: 12 };
+
+export async function openSite(path: string, others: Coin[], answers: Answers = {}) {
+  history.replaceState(null, "", path);
+  const asked = serve({ "/api/v1/coins": only("/api/v1/coins", others), ...answers });
+  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const router = makeRouter(queryClient, await openCoin(queryClient));
+  render(
+    <QueryClientProvider client={queryClient}>
+      <RouterProvider router={router} />
+    </QueryClientProvider>,
+  );
+  return { asked, router };
+}
+
+/** The list of coins at exactly this path; each coin's own paths begin with it. */
+export function only(list: string, others: Coin[]) {
+  return ({ path }: { path: string }) =>
+    path === list ? { coins: [DEFAULT_COIN, ...others] } : 404;
+}

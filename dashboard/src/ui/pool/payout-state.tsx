@@ -1,0 +1,22 @@
+import type { Payout } from "@/api/types";
+import { payoutStates as words } from "@/lib/messages/payout-states";
+import { State, type Tone } from "../badge";
+
+const TONES: Record<string, Tone> = {
+  reserved: "busy",
+  signed: "busy",
+  confirmed: "good",
+  released: "off",
+  abandoned: "bad",
+};
+
+export function PayoutState({ payout }: { payout: Payout }) {
+  if (payout.awaits_approval) return <State tone="warn">{words.approval}</State>;
+  return (
+    <span title={payout.release_reason ?? undefined}>
+      <State tone={TONES[payout.status] ?? "none"}>
+        {words.states[payout.status] ?? payout.status}
+      </State>
+    </span>
+  );
+}

@@ -1,0 +1,65 @@
+//! The pools of this API, one for each coin, and their ids.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use raftpool_ledger::coin::{Coin, CoinId};
+
+use crate::app::App;
+use crate::coins::Coins;
+use crate::problem::{self, Problem};
+use crate::typed::shorten;
+
+/// The state of every coin's handlers.
+#[derive(Clone)]
+pub(super) struct Pools {
+    coins: Arc<Coins>,
+    apps: Arc<BTreeMap<CoinId, App>>,
+}
+
+/// One coin under one of its pool ids.
+pub(super) struct Pool {
+    pub(super) id: String,
+    pub(super) coin: Coin,
+    pub(super) app: App,
+}
+
+impl Pools {
+    pub(super) fn new(coins: &Arc<Coins>, apps: &[App]) -> Self {
+        let apps = apps.iter().map(|app| (app.coin_id, app.clone()));
+        Self {
+            coins: Arc::clone(coins),
+            apps: Arc::new(apps.collect()),
+        }
+    }
+
+    /// Every served coin under its first id: the others are aliases, and a listing would count them
+    /// twice. Without a configured id, it is the coin's name.
+    pub(super) async fn all(&self) -> Vec<Pool> {
+        let coins = self.coins.served().await;
+        let pools = coins.into_iter().filter_map(|coin| {
+            let app = self.apps.get(&coin.params.id)?.clone();
+            let id = app.about.miningcore_pool_ids.first();
+            let id = id.unwrap_or(&coin.name).clone();
+            Some(Pool { id, coin, app })
+        });
+        pools.collect()
+    }
+
+    /// The pool that has this id or alias.
+    pub(super) async fn find(&self, id: String) -> Result<Pool, Problem> {
+        let mut known = Vec::new();
+        for pool in self.all().await {
+            if pool.id == id || pool.app.about.miningcore_pool_ids.contains(&id) {
+                return Ok(Pool { id, ..pool });
+            }
+            known.push(format!("\"{}\"", pool.id));
+        }
+        let detail = format!(
+            "unknown pool id \"{}\"; use {}, or add the id to public.miningcore_pool_ids",
+            shorten(&id),
+            known.join(" or ")
+        );
+        Err(Problem::new(problem::UNKNOWN_PATH, detail))
+    }
+}

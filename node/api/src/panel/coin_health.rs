@@ -1,0 +1,93 @@
+//! The health of a pool with several coins, from the findings of each.
+
+use raftpool_ledger::coin::{Coin, CoinId};
+
+use super::health::{NOT_SERVING, conclude};
+use super::runbooks::Alert;
+use crate::admin::Admin;
+use crate::dto::cluster::ClusterStatus;
+use crate::dto::panel::HealthFinding;
+
+/// The alerts about one coin's daemons, wallet or funds.
+const COIN_ALERTS: [Alert; 15] = [
+    Alert::TemplateStale,
+    Alert::DaemonUnhealthy,
+    Alert::DaemonsApart,
+    Alert::DaemonsDisagree,
+    Alert::StrayBlocks,
+    Alert::WalletBelowLiabilities,
+    Alert::ForeignSpend,
+    Alert::PayoutStuck,
+    Alert::PayoutAlarm,
+    Alert::PayoutsPaused,
+    Alert::ApprovalWanted,
+    Alert::ReserveLow,
+    Alert::ReserveExhausted,
+    Alert::CreditsOverdue,
+    Alert::PriceUnavailable,
+];
+
+/// Replaces the findings of a status with those of all coins, if there are several, and updates its
+/// health and problems. Findings about the nodes and the cluster are taken from the default coin,
+/// whose registry has the metrics of the process.
+pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
+    if coins.len() < 2 {
+        return;
+    }
+    cluster.findings.clear();
+    for (coin, findings) in coins {
+        for finding in findings {
+            if is_about_coin(&finding) {
+                cluster.findings.push(named(finding, &coin));
+            } else if coin.params.id.is_default() {
+                cluster.findings.push(finding);
+            }
+        }
+    }
+    cluster.findings.sort_by_key(|finding| finding.severity);
+    conclude(cluster);
+}
+
+impl Admin {
+    /// This coin's status with the findings of all coins. `amend` is applied to each coin's own status
+    /// first.
+    pub(crate) async fn status_of_all_coins(
+        &self,
+        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
+    ) -> ClusterStatus {
+        let mut own = self.control.status().await;
+        amend(self.coin_id, &mut own);
+        let mut all = Vec::new();
+        for coin in self.coins.served().await {
+            let id = coin.params.id;
+            let findings = match self.controls.get(&id) {
+                Some(control) if id != self.coin_id => {
+                    let mut status = control.status().await;
+                    amend(id, &mut status);
+                    status.findings
+                }
+                _ => own.findings.clone(),
+            };
+            all.push((coin, findings));
+        }
+        judge_coins(&mut own, all);
+        own
+    }
+}
+
+fn is_about_coin(finding: &HealthFinding) -> bool {
+    match &finding.runbook {
+        Some(runbook) => COIN_ALERTS.iter().any(|alert| alert.name() == runbook),
+        None => finding.key.rsplit('/').next() == Some(NOT_SERVING),
+    }
+}
+
+/// The default coin's keys do not change when a second coin is added.
+fn named(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
+    if !coin.params.id.is_default() {
+        finding.key = format!("{}/{}", coin.name, finding.key);
+    }
+    finding.summary = format!("{}: {}", coin.display_name, finding.summary);
+    finding.coin = Some(coin.name.clone());
+    finding
+}

@@ -1,0 +1,27 @@
+//! The list of the pool's coins.
+
+use axum::extract::State;
+
+use super::asking::Answer;
+use crate::app::App;
+use crate::dto::coin::CoinList;
+use crate::parameters::Asked;
+use crate::reading::At;
+
+/// List the pool's coins.
+///
+/// Every other endpoint refers to the default coin. For another coin, insert `/coins/{name}` after
+/// `/api/v1`, as in `/api/v1/coins/monero/pool`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/coins",
+    tag = "pool",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<CoinList>
+    ))
+)]
+pub(crate) async fn coins(State(app): State<App>, asked: Asked) -> Answer<CoinList> {
+    app.coins.list(&app.reader, asked.min_index).await
+}

@@ -1,0 +1,238 @@
+//! One account with addresses of two coins: one login, and figures that are never added.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use prometheus::Registry;
+use raftpool_api::{About, CoinParts, TokenIssuer};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::{Settings, Share};
+use raftpool_ledger::testing;
+use raftpool_ledger::view::LedgerView;
+use serde_json::{Value, json};
+
+use crate::browser::{Browser, PASSWORD};
+use crate::doubles::TestFacts;
+use crate::incentives::{rules, set_rules};
+use crate::notices::confirmed;
+use crate::support::{ALICE, NETWORK_DIFFICULTY, TestControl, TestIssuer, TestPool, decimal};
+
+const MONERO: CoinId = testing::SAMPLE_COIN;
+const MONA: &str = "4BMona";
+const OF_XELIS: &str = "/api/v1/account";
+const OF_MONERO: &str = "/api/v1/coins/monero/account";
+/// 0.6 XMR, of which the pool keeps 1%.
+const REWARD_ATOMIC: u64 = 600_000_000_000;
+
+/// Addresses are case-sensitive and begin with 4, and signatures are not hex.
+struct MoneroIssuer(TestIssuer);
+
+impl TokenIssuer for MoneroIssuer {
+    fn random(&self) -> [u8; 32] {
+        self.0.random()
+    }
+
+    fn canonical_address(&self, text: &str) -> Result<String, String> {
+        match text.starts_with('4') {
+            true => Ok(text.to_owned()),
+            false => Err("not a Monero address".into()),
+        }
+    }
+
+    fn check_signature(&self, _: &str, text: &str, signature: &str) -> Result<(), String> {
+        match signature == signature_of(text) {
+            true => Ok(()),
+            false => Err("the signature does not match".into()),
+        }
+    }
+}
+
+fn signature_of(text: &str) -> String {
+    format!("SigV2{}", &text[text.len() - 32..])
+}
+
+/// A pool with both coins, and the account `farm`, which tracks [`ALICE`] and owns [`MONA`].
+async fn begin() -> Result<(TestPool, Browser)> {
+    let monero = CoinParts {
+        id: MONERO,
+        live: Arc::new(TestFacts::default()),
+        control: Arc::new(TestControl::default()),
+        issuer: Arc::new(MoneroIssuer(TestIssuer::default())),
+        about: About::default(),
+        registry: Registry::new(),
+    };
+    let pool = TestPool::supporting(monero, |config| config.request_timeout_ms = 60_000).await?;
+    pool.propose(testing::add_coin(
+        testing::sample_coin(),
+        testing::sample_coin_settings(),
+    ))?;
+    pool.in_coin(MONERO, || {
+        let share = Share {
+            worker: "cpu".into(),
+            ..testing::sample_share(MONA, 100, NETWORK_DIFFICULTY)
+        };
+        pool.credit(MONA, "cpu", 500)?;
+        pool.propose(testing::record_block([7; 32], 9, share))?;
+        pool.settle_block(7, REWARD_ATOMIC)
+    })?;
+    let farm = pool.register("farm").await?;
+    farm.follow(ALICE).await?;
+    assert_eq!(read(&farm, OF_MONERO, "").await?["coins"], json!(["xelis"]));
+    let ownership = format!("{OF_MONERO}/addresses/{MONA}/ownership");
+    let signed = sign(&farm, "own").await?;
+    farm.put(&ownership, signed).await?.expect(204)?;
+    Ok((pool, farm))
+}
+
+/// A challenge for [`MONA`] with its signature.
+async fn sign(browser: &Browser, purpose: &str) -> Result<Value> {
+    let body = json!({"purpose": purpose, "name": "farm", "address": MONA});
+    let challenge = browser
+        .post(&format!("{OF_MONERO}/challenge"), body)
+        .await?;
+    let text = challenge.text("text")?;
+    Ok(json!({"text": text, "signature": signature_of(&text)}))
+}
+
+async fn read(browser: &Browser, account: &str, rest: &str) -> Result<Value> {
+    browser.get(&format!("{account}{rest}")).await?.expect(200)
+}
+
+/// One field of each item of a list.
+async fn list(browser: &Browser, account: &str, rest: &str, field: &str) -> Result<Value> {
+    let page = read(browser, account, rest).await?;
+    let items = page["items"].as_array().context("a list")?;
+    Ok(items.iter().map(|item| item[field].clone()).collect())
+}
+
+#[tokio::test]
+async fn a_session_a_token_and_a_link_show_each_coin_under_its_prefix() -> Result<()> {
+    let (_pool, farm) = &begin().await?;
+    let group = json!({"name": "All", "prefixes": [{"text": "*"}]});
+    let made = farm.post(&format!("{OF_MONERO}/groups"), group).await?;
+    made.expect(201)?;
+    for reader in [farm.clone(), farm.token(true).await?, farm.link().await?] {
+        for (account, address, workers) in [
+            (OF_XELIS, ALICE, vec!["attic", "garage"]),
+            (OF_MONERO, MONA, vec!["cpu"]),
+        ] {
+            let profile = read(&reader, account, "").await?;
+            assert_eq!(profile["coins"], json!(["xelis", "monero"]));
+            let own = json!([{"address": address, "is_owned": address == MONA}]);
+            assert_eq!(profile["addresses"], own);
+            let addresses = list(&reader, account, "/addresses", "address").await?;
+            assert_eq!(addresses, json!([address]));
+            assert_eq!(
+                list(&reader, account, "/workers", "name").await?,
+                json!(workers)
+            );
+            let groups = read(&reader, account, "/groups").await?;
+            assert_eq!(groups["items"][0]["name"], "All");
+            assert_eq!(
+                groups["items"][0]["figures"]["workers"]["active"],
+                workers.len()
+            );
+        }
+    }
+    let of_other_coin = format!("{OF_MONERO}/addresses/{ALICE}");
+    farm.put(&of_other_coin, Value::Null).await?.expect(400)?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Result<()> {
+    let (pool, farm) = &begin().await?;
+    confirmed(pool, farm, "mail", "farm@example.org").await?;
+    pool.confirm(2)?;
+    pool.in_coin(MONERO, || {
+        pool.pay(1, &[(MONA, 500_000_001_000)])?;
+        pool.confirm(1)
+    })?;
+    pool.propose(testing::sweep())?;
+
+    let earned = list(farm, OF_MONERO, "/earnings", "earned_atomic").await?;
+    assert_eq!(earned[0], "594000000000");
+    let earned = list(farm, OF_XELIS, "/earnings", "earned_atomic").await?;
+    assert!((1..2_000_000).contains(&decimal(&earned[0])?), "{earned}");
+    let paid = list(farm, OF_XELIS, "/payouts", "transfer_atomic").await?;
+    assert_eq!(paid, json!(["99000", "399000"]));
+    let paid = list(farm, OF_MONERO, "/payouts", "transfer_atomic").await?;
+    assert_eq!(paid, json!(["500000000000"]));
+
+    for account in [OF_XELIS, OF_MONERO] {
+        let history = read(farm, account, "/notices").await?;
+        let rows = history["items"].as_array().context("a list")?.iter();
+        let paid = rows.filter(|row| row["kind"] == "payout_sent");
+        let paid: Value = paid
+            .map(|row| json!([row["coin"], row["amount_atomic"]]))
+            .collect();
+        assert_eq!(paid, json!([["monero", "500000000000"], [null, "99000"]]));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() -> Result<()> {
+    let (pool, farm) = &begin().await?;
+    set_rules(pool, Some(rules()))?;
+    let settings = Settings {
+        incentives: Some(rules().into()),
+        ..testing::sample_coin_settings()
+    };
+    pool.in_coin(MONERO, || pool.propose(testing::change_settings(settings)))?;
+    for (account, payee) in [(OF_XELIS, ALICE), (OF_MONERO, MONA)] {
+        let path = format!("{account}/referrer");
+        farm.put(&path, json!({"payee": payee}))
+            .await?
+            .expect(200)?;
+    }
+    let renamed = json!({"workers": [{"address": MONA, "worker": "cpu"}], "private_name": "Desk"});
+    let workers = format!("{OF_MONERO}/workers");
+    farm.patch(&workers, renamed).await?.expect(204)?;
+
+    let export = read(farm, OF_XELIS, "/export").await?;
+    assert_eq!(read(farm, OF_MONERO, "/export").await?, export);
+    let (xelis, monero) = (&export["incentives"], &export["other_coins"][0]);
+    assert_eq!(export["account"]["addresses"][0]["address"], ALICE);
+    assert_eq!(export["groups"]["workers"][0]["private_name"], "Desk");
+    assert_eq!(xelis["addresses"], json!([]));
+    assert_eq!(xelis["referrer"]["payee"], ALICE);
+    assert_eq!(monero["name"], "monero");
+    assert_eq!(
+        monero["addresses"],
+        json!([{"address": MONA, "is_owned": true}])
+    );
+    assert_eq!(monero["incentives"]["addresses"][0]["address"], MONA);
+    let referrer = &monero["incentives"]["referrer"];
+    assert_eq!(referrer["code"], xelis["referrer"]["code"]);
+    assert_eq!(referrer["payee"], MONA);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_wallet_of_another_coin_resets_the_password_and_deletion_covers_that_coin() -> Result<()>
+{
+    let (pool, farm) = &begin().await?;
+    let stranger = pool.browser();
+    let mut wallet = sign(&stranger, "reset").await?;
+    wallet["name"] = "farm".into();
+    wallet["address"] = MONA.into();
+    let (path, password) = (format!("{OF_MONERO}/reset"), "seven geese climb slowly");
+    let body = json!({"password": password, "wallet": wallet});
+    let mut forged = body.clone();
+    forged["wallet"]["signature"] = "SigV2other".into();
+    assert_eq!(
+        stranger.post(&path, forged).await?.code(),
+        "signature_wrong"
+    );
+    stranger.post(&path, body).await?.expect(204)?;
+    farm.get(OF_XELIS).await?.expect(401)?;
+    farm.log_in("farm", PASSWORD).await?.expect(401)?;
+    farm.log_in("farm", password).await?.expect(201)?;
+
+    farm.delete(OF_XELIS).await?.expect(204)?;
+    farm.get(OF_MONERO).await?.expect(401)?;
+    let state = pool.cluster.state();
+    assert!(LedgerView::new(&state).owning_user(MONA)?.is_none());
+    Ok(())
+}

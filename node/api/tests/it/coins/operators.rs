@@ -1,0 +1,173 @@
+//! Two coins on the admin socket and in the panel.
+
+use anyhow::Result;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Payee, ReservePayout};
+use raftpool_ledger::testing::SAMPLE_COIN;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::add_monero;
+use crate::panel::scene::{Scene, code, column};
+use crate::socket::by_otto;
+use crate::support::{ALICE, BOB, TestPool};
+
+/// Each coin has a payout that awaits approval: number 3 of XELIS and number 1 of Monero.
+async fn with_open_payouts() -> Result<Scene> {
+    let scene = Scene::begin().await?;
+    let pool = &scene.pool;
+    scene.want_approvals(false)?;
+    pool.reserve(3, &[(ALICE, 100_000)])?;
+    add_monero(pool)?;
+    reserve_monero(pool, 1, BOB)?;
+    Ok(scene)
+}
+
+fn reserve_monero(pool: &TestPool, id: u8, address: &str) -> Result<()> {
+    let reserve = Body::ReservePayout(ReservePayout {
+        payout_id: id.into(),
+        nonce: id.into(),
+        inputs: vec![vec![id; 32]],
+        reserved_height: 200,
+        payees: vec![Payee {
+            address: address.into(),
+            debit_atomic: 100_000,
+            transfer_atomic: 99_000,
+        }],
+        term: 1,
+        ..ReservePayout::default()
+    });
+    pool.in_coin(SAMPLE_COIN, || pool.propose(reserve))
+        .map(drop)
+}
+
+/// P3: a request that could mean several payouts cancels none of them.
+#[tokio::test]
+async fn a_decision_applies_to_the_open_payout_that_it_names() -> Result<()> {
+    let scene = with_open_payouts().await?;
+    let approve = "/coins/monero/payouts/approve";
+    let (first, second) = (json!({"payout_id": 1}), json!({"payout_id": 2}));
+    scene.post("cashier", approve, first, "ok").await?;
+    reserve_monero(&scene.pool, 2, ALICE)?;
+    let status = scene.read("/coins/monero/status").await?;
+    assert_eq!(column(&status["open_payouts"], "id"), [1, 2]);
+    assert_eq!(status["open_payout"]["id"], 1);
+
+    let release = "/coins/monero/payouts/release";
+    scene
+        .post("cashier", release, json!({}), "bad_body")
+        .await?;
+    scene.post("cashier", approve, second.clone(), "ok").await?;
+    scene.post("cashier", release, second, "ok").await?;
+    let status = scene.read("/coins/monero/status").await?;
+    assert_eq!(column(&status["open_payouts"], "id"), [1]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() -> Result<()> {
+    let scene = with_open_payouts().await?;
+    for (prefix, id) in [("/coins/monero", 1), ("", 3)] {
+        let status = format!("{prefix}/status");
+        let before = scene.read(&status).await?;
+        assert_eq!(before["open_payout"]["id"], id);
+        assert_eq!(column(&before["open_payouts"], "awaits_approval"), [true]);
+        assert_eq!(column(&before["open_payouts"], "approvals_needed"), [1]);
+        let approve = format!("{prefix}/payouts/approve");
+        for (session, result) in [
+            ("nobody", "login_required"),
+            ("support", "forbidden"),
+            ("cashier", "ok"),
+        ] {
+            let body = json!({"payout_id": id});
+            scene.post(session, &approve, body, result).await?;
+        }
+        let after = scene.read(&status).await?;
+        let approvals = &after["open_payouts"][0]["approvals"];
+        assert_eq!(column(approvals, "author"), ["cashier"]);
+    }
+    let (abandon, body) = ("/coins/monero/payouts/abandon", json!({"payout_id": 1}));
+    scene.post("owner", abandon, body, "forbidden").await?;
+    for (path, at_home) in [
+        ("/coins/monero/status", "ok"),
+        ("/coins/doge/status", "not_found"),
+    ] {
+        let request = || scene.by("owner", Method::GET, path);
+        assert_eq!(code(request()).await?, at_home);
+        let elsewhere = request().header("host", "other.example");
+        assert_eq!(code(elsewhere).await?, "forbidden");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<()> {
+    let scene = with_open_payouts().await?;
+    for (prefix, label, is_default) in [
+        ("", "Payout threshold (XEL)", true),
+        ("/coins/monero", "Payout threshold (XMR)", false),
+    ] {
+        let operator = scene.read(&format!("{prefix}/operator")).await?;
+        let labels = column(&operator["setting_fields"], "label");
+        assert!(labels.contains(&&json!(label)), "{labels:?}");
+        assert_eq!(labels.contains(&&json!("Registration")), is_default);
+    }
+    for (path, shown) in [
+        ("/coins/monero/panel/payouts", "/coins/monero/panel/payouts"),
+        ("/coins/monero/blocks", "/coins/monero/panel"),
+    ] {
+        let page = scene.bare(Method::GET, path).send().await?;
+        assert_eq!((page.status().as_u16(), page.url().path()), (200, shown));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn health_covers_both_coins_and_names_the_affected_one() -> Result<()> {
+    let scene = with_open_payouts().await?;
+    let pause = "/coins/monero/payouts/pause";
+    scene.post("support", pause, json!({}), "ok").await?;
+    let status = scene.read("/status").await?;
+    assert_eq!(status["payouts_paused_reason"], Value::Null);
+    for path in ["/health", "/coins/monero/health"] {
+        let found = scene.read(path).await?["findings"].take();
+        let summaries = [
+            "disk of 10.0.0.1 is slow",
+            "Monero: payouts are paused: a try",
+        ];
+        assert_eq!(column(&found, "summary"), summaries);
+        assert_eq!(column(&found, "coin"), [&Value::Null, &json!("monero")]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_socket_exports_and_words_amounts_in_the_coin_of_the_path() -> Result<()> {
+    let scene = with_open_payouts().await?;
+    let socket = &scene.socket;
+    let listed = socket.get("/admin/v1/coins").await?;
+    assert_eq!(column(&listed["coins"], "name"), ["xelis", "monero"]);
+    let unknown = socket.ask(Method::GET, "/admin/v1/coins/doge/status", None);
+    let (status, problem) = unknown.await?;
+    assert_eq!((status, &problem["code"]), (404, &json!("not_found")));
+
+    let monero = json!({"name": "monero", "symbol": "XMR", "decimals": 12});
+    let deposit = json!({"from": "deposits", "to": "reserve", "amount_atomic": "2500000000000"});
+    let deposit = by_otto(deposit);
+    for (root, coin, required) in [
+        ("/admin/v1", None, "25000 XEL is required"),
+        (
+            "/admin/v1/coins/monero",
+            Some(&monero),
+            "2.5 XMR is required",
+        ),
+    ] {
+        let lines = socket.lines(&format!("{root}/ledger/export")).await?;
+        assert_eq!(lines[0].get("coin"), coin);
+        let path = format!("{root}/funds/move");
+        let (_, problem) = socket.ask(Method::POST, &path, Some(&deposit)).await?;
+        let detail = problem["detail"].as_str().unwrap_or_default();
+        assert!(detail.contains(required), "{problem}");
+    }
+    Ok(())
+}

@@ -1,0 +1,11 @@
+//! The traits that a coin implements. The mining server, the payout service and the API know a coin only
+//! through them.
+
+#![forbid(unsafe_code)]
+
+mod address;
+mod mining;
+pub mod payout;
+
+pub use address::Addresses;
+pub use mining::{CountSubmission, FoundBlock, HashError, Job, Mining, Payees};

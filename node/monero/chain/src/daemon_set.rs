@@ -1,0 +1,171 @@
+//! Several daemons, of which the healthy ones serve queries and all receive blocks and transactions.
+
+mod broadcast;
+mod health;
+
+use std::{collections::HashSet, sync::Arc, time::Duration};
+
+pub use broadcast::{Broadcast, Outcome};
+use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
+use tokio::sync::watch;
+use tokio::time::MissedTickBehavior;
+
+use crate::daemon::{BlockOutcome, Info, SendOutcome};
+use crate::{Block, ChainError, Daemon, Failure, Network};
+
+/// The daemons of a node, in order of preference. Clones share the members.
+#[derive(Clone)]
+pub struct DaemonSet {
+    network: Network,
+    members: Arc<watch::Sender<Vec<MemberStatus>>>,
+}
+
+impl DaemonSet {
+    /// No member is healthy until it has been polled.
+    pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
+        let members = Arc::new(watch::Sender::new(Vec::new()));
+        let set = Self { network, members };
+        set.set_members(daemons);
+        set
+    }
+
+    /// Replaces the members. One whose name stays keeps its health; of equal names, the first counts.
+    pub fn set_members(&self, daemons: Vec<Daemon>) {
+        self.members.send_modify(|members| {
+            let (before, mut names) = (std::mem::take(members), HashSet::new());
+            for daemon in daemons {
+                if names.insert(daemon.name().to_owned()) {
+                    let known = before.iter().find(|old| old.daemon.name() == daemon.name());
+                    members.push(MemberStatus {
+                        health: known.map_or(Health::Unchecked, |old| old.health.clone()),
+                        info: known.and_then(|old| old.info.clone()),
+                        daemon,
+                    });
+                }
+            }
+            health::mark_lagging(members);
+        });
+    }
+
+    /// The members as of their last poll, in order of preference.
+    pub fn statuses(&self) -> Vec<MemberStatus> {
+        self.members.borrow().clone()
+    }
+
+    /// Signals a change of the members, or of a member's health or tip.
+    pub fn subscribe(&self) -> watch::Receiver<Vec<MemberStatus>> {
+        self.members.subscribe()
+    }
+
+    /// The healthy members: those with the highest tip first, then in order of preference.
+    pub fn healthy(&self) -> Vec<(Daemon, Info)> {
+        let members = self.statuses().into_iter();
+        let mut healthy: Vec<_> = members
+            .filter(|member| member.health == Health::Healthy)
+            .filter_map(|member| Some((member.daemon, member.info?)))
+            .collect();
+        healthy.sort_by_key(|(_, info)| std::cmp::Reverse(info.tip_height));
+        healthy
+    }
+
+    /// Runs a query on the [`Self::healthy`] members in turn until it succeeds. Facts that must be
+    /// consistent belong in one query, so that they come from one daemon.
+    ///
+    /// # Errors
+    /// The first member's error, or [`Failure::Unhealthy`] without a healthy member.
+    pub async fn query<T, F>(&self, mut query: impl FnMut(Daemon) -> F) -> Result<T, ChainError>
+    where
+        F: Future<Output = Result<T, ChainError>>,
+    {
+        let mut first_error = None;
+        for (daemon, _) in self.healthy() {
+            match query(daemon).await {
+                Ok(result) => return Ok(result),
+                Err(error) => first_error = first_error.or(Some(error)),
+            }
+        }
+        Err(first_error.unwrap_or_else(|| unhealthy(&self.statuses())))
+    }
+
+    /// Submits a block to all members at once, and waits for all of them.
+    pub async fn submit_block(&self, block: &Block) -> Broadcast<BlockOutcome> {
+        let submit = |daemon: Daemon| async move { daemon.submit_block(block).await };
+        Broadcast::run(self.statuses(), submit).await
+    }
+
+    /// Sends a transaction to all members at once, and waits for all of them.
+    pub async fn send_raw_transaction(&self, blob: &[u8]) -> Broadcast<SendOutcome> {
+        let send = |daemon: Daemon| async move { daemon.send_raw_transaction(blob).await };
+        Broadcast::run(self.statuses(), send).await
+    }
+
+    /// Polls every member once.
+    pub async fn poll(&self) {
+        let members = self.statuses().into_iter();
+        join_all(members.map(|member| self.poll_member(member.daemon))).await;
+    }
+
+    /// Polls every member at this interval until the future is dropped. A slow member delays no other.
+    pub async fn run(&self, interval: Duration) {
+        let mut ticks = tokio::time::interval(interval);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut polls, mut pending) = (FuturesUnordered::new(), HashSet::new());
+        loop {
+            tokio::select! {
+                _ = ticks.tick() => {
+                    for member in self.statuses() {
+                        if pending.insert(member.daemon.name().to_owned()) {
+                            polls.push(self.poll_member(member.daemon));
+                        }
+                    }
+                }
+                Some(name) = polls.next() => {
+                    pending.remove(&name);
+                }
+            }
+        }
+    }
+
+    /// Returns the member's name.
+    async fn poll_member(&self, daemon: Daemon) -> String {
+        let (name, result) = (daemon.name(), daemon.info().await);
+        self.members.send_if_modified(|members| {
+            let before = summary(members);
+            let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
+                return false;
+            };
+            member.health = Health::of(&result, self.network);
+            member.info = result.ok();
+            health::mark_lagging(members);
+            for (member, (old, _)) in members.iter().zip(&before) {
+                member.log_change_from(old);
+            }
+            summary(members) != before
+        });
+        name.to_owned()
+    }
+}
+
+/// What subscribers are told about.
+fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<crate::Hash>)> {
+    let tip = |member: &MemberStatus| member.info.as_ref().map(|info| info.tip_hash);
+    let members = members.iter();
+    members
+        .map(|member| (member.health.clone(), tip(member)))
+        .collect()
+}
+
+fn unhealthy(members: &[MemberStatus]) -> ChainError {
+    let describe = |member: &MemberStatus| format!("{} {}", member.daemon.name(), member.health);
+    let reasons = match members {
+        [] => "none is configured".to_owned(),
+        _ => members.iter().map(describe).collect::<Vec<_>>().join("; "),
+    };
+    ChainError {
+        endpoint: "the Monero daemons".to_owned(),
+        method: "any method",
+        failure: Failure::Unhealthy(reasons),
+    }
+}

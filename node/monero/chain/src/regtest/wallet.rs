@@ -1,0 +1,189 @@
+//! A wallet on a private chain.
+
+use std::{collections::BTreeMap, fs, path::Path};
+
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{RegtestDaemon, RegtestError, process::Process};
+use crate::{Address, Login, Network, Wallet};
+
+const FILE: &str = "wallet";
+const KEYS_FILE: &str = "wallet.keys";
+
+/// The key that signs a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SigningKey {
+    /// The spend key, which proves ownership.
+    Spend,
+    /// The view key, which does not.
+    View,
+}
+
+/// A running `monero-wallet-rpc` with one open wallet. Like a real one, it scans new blocks every 20
+/// seconds; [`Wallet::refresh`] does it at once. After a restart of the daemon, the wallet's first call
+/// to it fails.
+pub struct RegtestWallet {
+    process: Process,
+    client: Wallet,
+    address: Address,
+}
+
+impl RegtestWallet {
+    /// Opens the wallet in `directory`, or creates one with new keys there.
+    pub async fn start(directory: &Path, daemon: &RegtestDaemon) -> Result<Self, RegtestError> {
+        let (process, client) = launch(directory, daemon).await?;
+        if process.directory.join(KEYS_FILE).exists() {
+            open(&client).await?;
+        } else {
+            let params = json!({"filename": FILE, "password": "", "language": "English"});
+            client.command("create_wallet", params).await?;
+        }
+        Self::new(process, client).await
+    }
+
+    /// Restores a wallet from its [`Self::seed`] into an empty directory. It has scanned no blocks yet.
+    pub async fn restore(
+        directory: &Path,
+        daemon: &RegtestDaemon,
+        seed: &str,
+    ) -> Result<Self, RegtestError> {
+        let (process, client) = launch(directory, daemon).await?;
+        let params = json!({"filename": FILE, "password": "", "seed": seed, "restore_height": 0});
+        client
+            .command("restore_deterministic_wallet", params)
+            .await?;
+        Self::new(process, client).await
+    }
+
+    /// Starts a second process with the same keys from a copy of the files.
+    pub async fn duplicate(
+        &self,
+        directory: &Path,
+        daemon: &RegtestDaemon,
+    ) -> Result<Self, RegtestError> {
+        self.client.store().await?;
+        fs::create_dir_all(directory)?;
+        for name in [FILE, KEYS_FILE] {
+            fs::copy(self.process.directory.join(name), directory.join(name))?;
+        }
+        Self::start(directory, daemon).await
+    }
+
+    async fn new(process: Process, client: Wallet) -> Result<Self, RegtestError> {
+        Ok(Self {
+            address: client.address().await?,
+            process,
+            client,
+        })
+    }
+
+    /// Its URL, without the login.
+    pub fn url(&self) -> String {
+        self.process.url()
+    }
+
+    /// The login that it requires.
+    pub fn login(&self) -> &Login {
+        &self.process.login
+    }
+
+    /// A client. Clones of it keep working after a restart, though their first call may fail.
+    pub fn client(&self) -> &Wallet {
+        &self.client
+    }
+
+    /// Its primary address.
+    pub fn address(&self) -> &Address {
+        &self.address
+    }
+
+    /// The words from which it can be restored.
+    pub async fn seed(&self) -> Result<String, RegtestError> {
+        let params = json!({"key_type": "mnemonic"});
+        Ok(self.client.field("query_key", params, "key").await?)
+    }
+
+    /// Creates the next subaddress. The first has index 1.
+    pub async fn create_subaddress(&self) -> Result<Address, RegtestError> {
+        let params = json!({"account_index": 0});
+        Ok(self.client.address_from("create_address", params).await?)
+    }
+
+    /// Scans the chain, and returns the sum that each of its addresses has received in blocks. A payment
+    /// with a payment ID counts for the integrated address.
+    pub async fn received(&self) -> Result<BTreeMap<String, u64>, RegtestError> {
+        #[derive(Deserialize)]
+        struct Incoming {
+            address: String,
+            payment_id: String,
+            amount: u64,
+        }
+        self.client.refresh().await?;
+        let params = json!({"account_index": 0, "in": true});
+        let incoming: Option<Vec<Incoming>> =
+            self.client.field("get_transfers", params, "in").await?;
+        let mut sums = BTreeMap::new();
+        for transfer in incoming.unwrap_or_default() {
+            let address = match u64::from_str_radix(&transfer.payment_id, 16) {
+                Ok(0) | Err(_) => transfer.address,
+                Ok(id) => super::integrated_address(&self.address, id).to_string(),
+            };
+            *sums.entry(address).or_default() += transfer.amount;
+        }
+        Ok(sums)
+    }
+
+    /// Signs a message for the subaddress with this index, or for the primary address with index 0.
+    pub async fn sign(
+        &self,
+        message: &str,
+        index: u32,
+        key: SigningKey,
+    ) -> Result<String, RegtestError> {
+        let key = match key {
+            SigningKey::Spend => "spend",
+            SigningKey::View => "view",
+        };
+        let params = json!({"data": message, "account_index": 0, "address_index": index, "signature_type": key});
+        Ok(self.client.field("sign", params, "signature").await?)
+    }
+
+    /// Kills it with `SIGKILL`. It forgets everything since the last [`Wallet::store`].
+    pub fn kill(&mut self) {
+        self.process.kill();
+    }
+
+    /// Kills it if it runs, starts it on the same port, and opens the wallet.
+    pub async fn restart(&mut self) -> Result<(), RegtestError> {
+        self.process.restart().await?;
+        self.client = Wallet::new(self.process.transport(), Network::Regtest);
+        open(&self.client).await
+    }
+}
+
+async fn launch(
+    directory: &Path,
+    daemon: &RegtestDaemon,
+) -> Result<(Process, Wallet), RegtestError> {
+    let fixed = [
+        "--wallet-dir=.",
+        "--shared-ringdb-dir=rings",
+        "--kdf-rounds=1",
+        "--no-dns",
+        "--trusted-daemon",
+        "--daemon-ssl=disabled",
+    ];
+    let Login { username, password } = daemon.login();
+    let mut arguments = fixed.map(String::from).to_vec();
+    arguments.push(format!("--daemon-address=127.0.0.1:{}", daemon.port()));
+    arguments.push(format!("--daemon-login={username}:{password}"));
+    let process = Process::start("monero-wallet-rpc", directory, arguments).await?;
+    let client = Wallet::new(process.transport(), Network::Regtest);
+    Ok((process, client))
+}
+
+async fn open(client: &Wallet) -> Result<(), RegtestError> {
+    let params = json!({"filename": FILE, "password": ""});
+    Ok(client.command("open_wallet", params).await?)
+}

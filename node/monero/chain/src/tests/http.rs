@@ -1,0 +1,71 @@
+//! What the HTTP transport says about requests that fail.
+
+use std::time::Duration;
+
+use axum::{Router, http::StatusCode, routing::post};
+use tokio::net::{TcpListener, TcpSocket};
+
+use crate::transport::{Bytes, RESPONSE_BYTES_MAX};
+use crate::{HttpTransport, Transport, TransportError};
+
+async fn call(url: &str, path: &str, timeout_ms: u64) -> Result<Bytes, TransportError> {
+    let transport = HttpTransport::new(url, None, Duration::from_millis(timeout_ms)).unwrap();
+    transport.post(path, Bytes::new()).await
+}
+
+#[tokio::test]
+async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Result<()> {
+    let router = Router::new()
+        .route("/xmr/json_rpc", post(|| async { "{}" }))
+        .route("/silent", post(std::future::pending::<()>))
+        .route(
+            "/large",
+            post(|| async { vec![0_u8; RESPONSE_BYTES_MAX + 1] }),
+        )
+        .route("/proxy", post(|| async { StatusCode::GATEWAY_TIMEOUT }))
+        .route("/login", post(|| async { StatusCode::UNAUTHORIZED }));
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let url = format!("http://{}", listener.local_addr()?);
+    tokio::spawn(async { axum::serve(listener, router).await });
+    assert_eq!(
+        call(&format!("{url}/xmr/json_rpc"), "/json_rpc", 30_000).await?,
+        "{}"
+    );
+    assert_eq!(
+        call(&url, "/login", 30_000).await,
+        Err(TransportError::Denied)
+    );
+    for (path, timeout_ms) in [("/silent", 1000), ("/large", 30_000), ("/proxy", 30_000)] {
+        assert!(
+            call(&url, path, timeout_ms)
+                .await
+                .unwrap_err()
+                .may_have_executed(),
+            "{path}"
+        );
+    }
+    // Bound but not listening, so that no other test can take the port.
+    let closed = TcpSocket::new_v4()?;
+    closed.bind("127.0.0.1:0".parse()?)?;
+    let refused = call(&format!("http://{}", closed.local_addr()?), "/", 30_000).await;
+    assert!(matches!(refused, Err(TransportError::NotSent(_))));
+    Ok(())
+}
+
+#[test]
+fn passwords_are_never_shown() {
+    let new = |url| HttpTransport::new(url, None, Duration::ZERO);
+    assert_eq!(
+        new("http://pool:secret@[::1]:18081/").unwrap().name(),
+        "[::1]:18081"
+    );
+    for url in [
+        "",
+        "pool:secret@node:1",
+        "ftp://pool:secret@node",
+        "http://pool:secret@node/?a",
+    ] {
+        let error = new(url).err().expect(url);
+        assert!(!format!("{error} {error:?}").contains("secret"));
+    }
+}

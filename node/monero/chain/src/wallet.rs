@@ -1,0 +1,277 @@
+//! The client for `monero-wallet-rpc`, which must have a wallet open. Only account 0 is used.
+//!
+//! The wallet never sends. In particular there is no `relay_tx`: for a transaction that is already in a
+//! block, it adds the change to the balance a second time.
+
+mod types;
+
+use std::{fmt, ops::RangeInclusive, sync::Arc};
+
+use serde::{Deserialize, de::DeserializeOwned, de::IgnoredAny};
+use serde_json::{Value, json};
+pub use types::{Balance, Output, Payee, Priority, SignedTransaction, Transfer, TransferKind};
+
+use crate::{Address, ChainError, Failure, Hash, KeyImage, Network};
+use crate::{PAYEES_MAX, Transport, rpc::Rpc};
+
+/// The wallet's error codes, for [`ChainError::code`].
+pub mod code {
+    /// A payee's address is invalid.
+    pub const WRONG_ADDRESS: i64 = -2;
+    /// The transaction cannot be built, for example because the daemon is unreachable.
+    pub const GENERIC_TRANSFER_ERROR: i64 = -4;
+    /// No wallet is open.
+    pub const NOT_OPEN: i64 = -13;
+    /// The usable outputs do not cover the amount and the fee.
+    pub const TX_NOT_POSSIBLE: i64 = -16;
+    /// The balance is too low.
+    pub const NOT_ENOUGH_MONEY: i64 = -17;
+    /// The payees or inputs do not fit into one transaction.
+    pub const TX_TOO_LARGE: i64 = -18;
+    /// The chain has too few outputs for a ring.
+    pub const NOT_ENOUGH_OUTS_TO_MIX: i64 = -19;
+    /// The unlocked balance does not cover the amount and the fee.
+    pub const NOT_ENOUGH_UNLOCKED_MONEY: i64 = -37;
+    /// The daemon is unreachable.
+    pub const NO_DAEMON_CONNECTION: i64 = -38;
+}
+
+/// A wallet. Clones share the transport.
+///
+/// The wallet executes one call at a time, and responds from its cache when its daemon is unreachable:
+/// compare [`Self::tip_height`] with a daemon's before trusting balances and outputs.
+#[derive(Clone)]
+pub struct Wallet {
+    rpc: Rpc,
+    network: Network,
+}
+
+impl Wallet {
+    /// A client over this transport. Building a transaction takes seconds, so allow a long timeout.
+    pub fn new(transport: Arc<dyn Transport>, network: Network) -> Self {
+        let role = "wallet";
+        let rpc = Rpc { role, transport };
+        Self { rpc, network }
+    }
+
+    /// The name of its transport.
+    pub fn name(&self) -> &str {
+        self.rpc.transport.name()
+    }
+
+    /// Its network.
+    pub fn network(&self) -> Network {
+        self.network
+    }
+
+    /// Its private view key, for [`crate::ViewKey::parse`].
+    pub async fn view_key(&self) -> Result<String, ChainError> {
+        self.field("query_key", json!({"key_type": "view_key"}), "key")
+            .await
+    }
+
+    /// Its primary address. The call fails if the address is for another network.
+    pub async fn address(&self) -> Result<Address, ChainError> {
+        let params = json!({"account_index": 0, "address_index": [0]});
+        self.address_from("get_address", params).await
+    }
+
+    /// The height of the newest block that it has scanned. The wallet's own `height` is one more.
+    pub async fn tip_height(&self) -> Result<u64, ChainError> {
+        let count: u64 = self.field("get_height", json!({}), "height").await?;
+        Ok(count.saturating_sub(1))
+    }
+
+    /// Scans the blocks that its daemon has gained.
+    pub async fn refresh(&self) -> Result<(), ChainError> {
+        self.command("refresh", json!({})).await
+    }
+
+    /// Its balance, without frozen outputs.
+    pub async fn balance(&self) -> Result<Balance, ChainError> {
+        self.call("get_balance", json!({"account_index": 0})).await
+    }
+
+    /// The outputs that it believes to be unspent, including locked and frozen ones. Outputs that a
+    /// transaction in the pool spends are among them.
+    pub async fn unspent_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("available").await
+    }
+
+    /// The outputs that it believes to be spent.
+    pub async fn spent_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("unavailable").await
+    }
+
+    /// Excludes an output from transactions. A crash before [`Self::store`] undoes it.
+    pub async fn freeze(&self, key_image: KeyImage) -> Result<(), ChainError> {
+        self.command("freeze", json!({"key_image": key_image}))
+            .await
+    }
+
+    /// Undoes [`Self::freeze`].
+    pub async fn thaw(&self, key_image: KeyImage) -> Result<(), ChainError> {
+        self.command("thaw", json!({"key_image": key_image})).await
+    }
+
+    /// Whether an output is frozen.
+    pub async fn is_frozen(&self, key_image: KeyImage) -> Result<bool, ChainError> {
+        self.field("frozen", json!({"key_image": key_image}), "frozen")
+            .await
+    }
+
+    /// Builds and signs one transaction without sending it, so a failed call has spent nothing.
+    ///
+    /// The wallet reserves nothing and chooses among its unfrozen outputs each time. Two builds of one
+    /// payout can both be executed unless they share a key image.
+    pub async fn build_transaction(
+        &self,
+        payees: &[Payee],
+        priority: Priority,
+    ) -> Result<SignedTransaction, ChainError> {
+        const METHOD: &str = "transfer";
+        let total = total_of(payees)
+            .map_err(|problem| self.rpc.error(METHOD, Failure::InvalidRequest(problem)))?;
+        let destination = |payee: &Payee| json!({"address": payee.address.as_str(), "amount": payee.amount_atomic});
+        let params = json!({
+            "destinations": payees.iter().map(destination).collect::<Vec<_>>(),
+            "account_index": 0,
+            "priority": priority as u8,
+            "do_not_relay": true,
+            "get_tx_hex": true,
+            "get_tx_key": true,
+        });
+        let built: Built = self.call(METHOD, params).await?;
+        built
+            .checked(total)
+            .map_err(|problem| self.rpc.invalid(METHOD, problem))
+    }
+
+    /// Its transactions in these blocks, by height. The wallet does not know whom a transaction paid
+    /// that it did not send itself.
+    pub async fn transfers(
+        &self,
+        heights: RangeInclusive<u64>,
+    ) -> Result<Vec<Transfer>, ChainError> {
+        #[derive(Deserialize)]
+        struct Response {
+            #[serde(default, rename = "in")]
+            incoming: Vec<Transfer>,
+            #[serde(default)]
+            out: Vec<Transfer>,
+        }
+        // The wallet's lower limit is exclusive.
+        let params = json!({
+            "account_index": 0, "in": true, "out": true, "filter_by_height": true,
+            "min_height": heights.start().saturating_sub(1), "max_height": heights.end(),
+        });
+        let Response { mut incoming, out } = self.call("get_transfers", params).await?;
+        incoming.extend(out);
+        incoming.sort_by_key(|transfer| transfer.height);
+        Ok(incoming)
+    }
+
+    /// Writes its state to its file.
+    pub async fn store(&self) -> Result<(), ChainError> {
+        self.command("store", json!({})).await
+    }
+
+    async fn outputs(&self, kind: &str) -> Result<Vec<Output>, ChainError> {
+        #[derive(Deserialize)]
+        struct Response {
+            #[serde(default)]
+            transfers: Vec<Output>,
+        }
+        let params = json!({"account_index": 0, "transfer_type": kind});
+        let Response { transfers } = self.call("incoming_transfers", params).await?;
+        Ok(transfers)
+    }
+
+    pub(crate) async fn address_from(
+        &self,
+        method: &'static str,
+        params: Value,
+    ) -> Result<Address, ChainError> {
+        let text: String = self.field(method, params, "address").await?;
+        Address::parse(&text, self.network)
+            .map_err(|error| self.rpc.invalid(method, &error.to_string()))
+    }
+
+    pub(crate) async fn command(
+        &self,
+        method: &'static str,
+        params: Value,
+    ) -> Result<(), ChainError> {
+        self.call::<IgnoredAny>(method, params).await.map(drop)
+    }
+
+    pub(crate) async fn field<T: DeserializeOwned>(
+        &self,
+        method: &'static str,
+        params: Value,
+        name: &str,
+    ) -> Result<T, ChainError> {
+        let mut result = self.rpc.call(method, params).await?;
+        self.rpc.decode(method, result[name].take())
+    }
+
+    async fn call<T: DeserializeOwned>(
+        &self,
+        method: &'static str,
+        params: Value,
+    ) -> Result<T, ChainError> {
+        let result = self.rpc.call(method, params).await?;
+        self.rpc.decode(method, result)
+    }
+}
+
+impl fmt::Debug for Wallet {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "wallet {}", self.name())
+    }
+}
+
+/// The sum of the amounts, if one transaction can pay them.
+fn total_of(payees: &[Payee]) -> Result<u64, &'static str> {
+    if payees.is_empty() || payees.len() > PAYEES_MAX as usize {
+        return Err("a transaction has 1 to 15 payees");
+    }
+    payees.iter().try_fold(0_u64, |total, payee| {
+        total
+            .checked_add(payee.amount_atomic)
+            .ok_or("the total is too large")
+    })
+}
+
+/// The result of `transfer`.
+#[derive(Deserialize)]
+struct Built {
+    tx_hash: Hash,
+    tx_blob: String,
+    tx_key: String,
+    amount: u64,
+    fee: u64,
+    weight: u64,
+}
+
+impl Built {
+    fn checked(self, total: u64) -> Result<SignedTransaction, &'static str> {
+        if self.amount != total {
+            return Err("the amount differs from the request");
+        }
+        let blob = hex::decode(self.tx_blob).unwrap_or_default();
+        // Payouts execute once because of their key images, so these come from the bytes that are sent.
+        let key_images = crate::daemon::spent_key_images(&blob)
+            .filter(|key_images| !key_images.is_empty())
+            .ok_or("it has no signed transaction; the wallet may be view-only")?;
+        Ok(SignedTransaction {
+            id: self.tx_hash,
+            blob,
+            key: hex::decode(self.tx_key).map_err(|_| "the transaction key is invalid")?,
+            key_images,
+            amount_atomic: self.amount,
+            fee_atomic: self.fee,
+            weight: self.weight,
+        })
+    }
+}

@@ -1,0 +1,79 @@
+//! A found block on its way to the network.
+//!
+//! It is sent to all daemons until a main chain has it or another block takes its place. Daemons know
+//! blocks by their ID, so sending one twice changes nothing.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_coin::CountSubmission;
+use raftpool_monero_chain::daemon::BlockOutcome;
+use raftpool_monero_chain::{Block, DaemonSet};
+use tokio::time::Instant;
+
+use crate::jobs::{Job, JobBoard};
+
+/// Operators filter the whole mining server by the name `raftpool_stratum`.
+const LOG_TARGET: &str = "raftpool_stratum::monero::block";
+
+const BACKOFF_FIRST: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// Without a daemon the tip is unknown. After five block times it has almost certainly changed.
+const SUBMITTING_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// One block's submission.
+pub(crate) struct Submission {
+    pub(crate) block: Block,
+    pub(crate) job: Job,
+    pub(crate) daemons: DaemonSet,
+    pub(crate) board: Arc<JobBoard>,
+    pub(crate) count: CountSubmission,
+}
+
+impl Submission {
+    pub(crate) async fn run(self) {
+        let (id, begun) = (self.block.id, Instant::now());
+        let mut backoff = BACKOFF_FIRST;
+        loop {
+            // Decided first, because the new tip may be this very block.
+            let is_last = !self.board.is_on_tip(&self.job) || begun.elapsed() > SUBMITTING_MAX;
+            match self.daemons.submit_block(&self.block).await.outcome() {
+                Ok(BlockOutcome::Accepted(_)) => {
+                    (self.count)("accepted");
+                    self.board.block_accepted.notify_one();
+                    tracing::info!(target: LOG_TARGET, block = %id, "block accepted by the network");
+                    return;
+                }
+                Ok(BlockOutcome::Rejected(error)) => {
+                    (self.count)("refused");
+                    tracing::error!(target: LOG_TARGET, block = %id, %error, "block rejected by \
+                        the daemons");
+                    return;
+                }
+                Ok(BlockOutcome::NotInMainChain) if is_last => {
+                    (self.count)("not_in_main_chain");
+                    tracing::warn!(target: LOG_TARGET, block = %id, "another block has taken the \
+                        height of a found block");
+                    return;
+                }
+                // The daemons may not have its parent yet.
+                Ok(BlockOutcome::NotInMainChain) => (self.count)("refused_for_now"),
+                Ok(BlockOutcome::Unverified(error)) | Err(error) if is_last => {
+                    (self.count)("given_up");
+                    tracing::error!(target: LOG_TARGET, block = %id, %error, "gave up submitting \
+                        a block");
+                    return;
+                }
+                Ok(BlockOutcome::Unverified(error)) | Err(error) => {
+                    (self.count)("failed");
+                    if backoff == BACKOFF_FIRST {
+                        tracing::error!(target: LOG_TARGET, block = %id, %error, "no daemon \
+                            confirmed the block; retrying");
+                    }
+                }
+            }
+            tokio::time::sleep(backoff).await;
+            backoff = (backoff * 2).min(BACKOFF_MAX);
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! Monero as the mining server sees it.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use futures_util::future::BoxFuture;
+use raftpool_coin::{CountSubmission, FoundBlock, HashError, Mining, Payees};
+use raftpool_monero_chain::{Address, AddressKind, DaemonSet, Difficulty, Network};
+use raftpool_stratum::{
+    Arrival, Coin, Handler, NodeIdentity, Protocol, RequestId, StratumConfig, StratumError,
+    StratumParts, StratumServer,
+};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::block::Submission;
+use crate::feed::Feed;
+use crate::hasher::Hasher;
+use crate::jobs::{Job, JobBoard};
+use crate::messages::write_error;
+use crate::metrics::Metrics;
+use crate::session::Session;
+use crate::templates::Templates;
+use crate::work::{Work, share_difficulty};
+
+/// The server as the Monero protocol sees it.
+pub(crate) type Context = raftpool_stratum::Context<Monero>;
+
+/// What a mining server needs for Monero.
+pub struct MoneroParts {
+    /// The source of templates and the destination of blocks. The caller polls it, at
+    /// [`TIP_POLL_INTERVAL`](crate::TIP_POLL_INTERVAL).
+    pub daemons: DaemonSet,
+    /// It needs one thread for each verifier thread. The server sets its seeds.
+    pub hasher: Arc<dyn Hasher>,
+    /// The standard address that blocks pay to.
+    pub pool_address: Address,
+    /// The network that miners' addresses must belong to.
+    pub network: Network,
+    /// The host and port that a draining node sends its miners to. XMRig uses them instead of its pool's
+    /// URL until it restarts. With `None`, miners reconnect to their own URLs.
+    pub reconnect_to: Option<(String, u16)>,
+}
+
+/// The settings that a Monero pool should start with. A RandomX hash takes up to 60 ms, so shares are
+/// rarer and queues shorter than in [`StratumConfig::new`].
+pub fn default_config(listen: Vec<SocketAddr>) -> StratumConfig {
+    StratumConfig {
+        starting_difficulty: 50_000,
+        minimum_difficulty: 1_000,
+        target_share_interval_ms: 30_000,
+        // XMRig disconnects when a response takes 20 s.
+        verification_queue_max: 256,
+        unverified_shares_per_ip_max: 64,
+        shares_in_flight_per_connection: 32,
+        // Only a block on the tip is paid.
+        grace_heights: 0,
+        ..StratumConfig::new(listen)
+    }
+}
+
+/// Starts the mining server for Monero. It serves jobs as soon as a daemon and the hasher are available.
+/// Must be called within a tokio runtime.
+///
+/// # Errors
+/// As [`StratumServer::start`].
+pub async fn start(
+    config: StratumConfig,
+    parts: StratumParts,
+    monero: MoneroParts,
+) -> Result<(StratumServer, Feed), StratumError> {
+    let board = Arc::new(JobBoard::new(Metrics::register(&parts.registry)?));
+    let coin = Monero {
+        templates: Templates {
+            board: board.clone(),
+            daemons: monero.daemons,
+            hasher: monero.hasher,
+            pool_address: monero.pool_address,
+            network: monero.network,
+            refresh: Duration::from_millis(config.job_refresh_ms),
+        },
+        identity: parts.identity,
+        reconnect_to: monero.reconnect_to,
+    };
+    let server = StratumServer::start(config, parts, Arc::new(coin)).await?;
+    Ok((server, Feed(board)))
+}
+
+/// The coin.
+pub(crate) struct Monero {
+    templates: Templates,
+    pub(crate) identity: NodeIdentity,
+    pub(crate) reconnect_to: Option<(String, u16)>,
+}
+
+impl Monero {
+    pub(crate) fn board(&self) -> &JobBoard {
+        &self.templates.board
+    }
+
+    fn payee(&self, text: &str) -> Result<Address, String> {
+        Address::parse(text, self.templates.network).map_err(|error| {
+            // The server begins the message with "invalid address".
+            let problem = error.to_string().replace("invalid Monero address: ", "");
+            format!("{problem} (this port is for Monero)")
+        })
+    }
+}
+
+impl Payees for Monero {
+    fn canonical_payee(&self, text: &str) -> Result<String, String> {
+        Ok(self.payee(text)?.as_str().to_owned())
+    }
+
+    fn check_payee(&self, address: &str, _: &str, _: u32) -> Result<(), String> {
+        let address = self.payee(address)?;
+        let is_own = address.has_keys_of(&self.templates.pool_address);
+        match is_own && address.kind() == AddressKind::Integrated {
+            true => Err("the pool cannot pay an integrated address of its own wallet".to_owned()),
+            false => Ok(()),
+        }
+    }
+}
+
+impl Mining for Monero {
+    type Job = Job;
+    type Work = Work;
+    type Hasher = Arc<dyn Hasher>;
+
+    fn oldest_job_number(&self) -> u64 {
+        self.board().oldest_number()
+    }
+
+    fn heights_late(&self, job: &Job) -> u64 {
+        self.board().heights_late(job)
+    }
+
+    fn withdrawal(&self, _: &Job) -> Option<&'static str> {
+        self.board().withdrawal()
+    }
+
+    fn fingerprint(work: &Work) -> u128 {
+        work.fingerprint()
+    }
+
+    fn new_hasher(&self) -> Arc<dyn Hasher> {
+        self.templates.hasher.clone()
+    }
+
+    fn hash(hasher: &mut Arc<dyn Hasher>, job: &Job, work: &Work) -> Result<[u8; 32], HashError> {
+        work.hash(&**hasher, &job.template)
+    }
+
+    fn meets(hash: &[u8; 32], difficulty: u64) -> bool {
+        share_difficulty(difficulty).is_met_by(hash)
+    }
+
+    fn difficulty_of(hash: &[u8; 32]) -> String {
+        Difficulty::of_hash(hash).to_string()
+    }
+
+    fn is_block(&self, job: &Job, hash: &[u8; 32]) -> bool {
+        job.template.difficulty.is_met_by(hash) && self.board().can_be_paid(job)
+    }
+
+    fn block(&self, job: &Job, work: &Work, count: CountSubmission) -> FoundBlock {
+        let submission = Submission {
+            block: job.template.block(&work.extra_nonce, work.nonce),
+            job: job.clone(),
+            daemons: self.templates.daemons.clone(),
+            board: self.templates.board.clone(),
+            count,
+        };
+        FoundBlock {
+            hash: submission.block.id.0,
+            difficulty: job.template.difficulty.to_string(),
+            submission: Box::pin(submission.run()),
+        }
+    }
+}
+
+impl Coin for Monero {
+    const LOGIN_TIMED_OUT: &'static str = "timed out waiting for the login";
+
+    fn subscribe(&self) -> watch::Receiver<Option<Arc<Job>>> {
+        self.board().subscribe()
+    }
+
+    fn run(&self, stop: CancellationToken) -> BoxFuture<'static, ()> {
+        let templates = self.templates.clone();
+        Box::pin(async move {
+            tokio::select! {
+                () = stop.cancelled() => {}
+                () = templates.follow() => {}
+            }
+        })
+    }
+
+    fn handler(context: &Arc<Context>, protocol: Protocol) -> Option<Arc<dyn Handler>> {
+        let handler: Arc<dyn Handler> = Arc::new(Port(context.clone()));
+        (protocol == Protocol::STRATUM).then_some(handler)
+    }
+}
+
+struct Port(Arc<Context>);
+
+impl Handler for Port {
+    fn farewell(&self, message: &str) -> BytesMut {
+        let mut out = BytesMut::new();
+        write_error(&mut out, &RequestId::null(), message);
+        out
+    }
+
+    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+        Box::pin(self.0.clone().serve_lines(arrival, |client, context| {
+            Box::new(Session::new(client, context))
+        }))
+    }
+}

@@ -1,0 +1,199 @@
+//! The messages of Monero's stratum protocol, as XMRig and xmrig-proxy send and read them.
+//!
+//! XMRig disconnects at an error that begins with "Unauthenticated" or "Invalid job id", so no rejection
+//! of a share may begin that way.
+
+use bytes::{BufMut, BytesMut};
+use raftpool_monero_chain::Algorithm;
+use raftpool_monero_chain::template::Nonce;
+use raftpool_stratum::{RequestId, clean_agent, put_json};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use serde_json::value::{RawValue, Value};
+
+/// The most characters of an unknown method that are repeated.
+pub(crate) const METHOD_CHARS_MAX: usize = 64;
+
+/// One line of a miner.
+#[derive(Debug)]
+pub(crate) struct Request {
+    pub(crate) id: RequestId,
+    pub(crate) call: Call,
+}
+
+/// What a miner requests.
+#[derive(Debug)]
+pub(crate) enum Call {
+    Login(Login),
+    Submit(Result<Submit, &'static str>),
+    KeepAlive,
+    GetJob,
+    Unknown(String),
+}
+
+#[derive(Debug)]
+pub(crate) struct Login {
+    pub(crate) user: String,
+    pub(crate) password: Option<String>,
+    pub(crate) rig_id: Option<String>,
+    pub(crate) agent: String,
+    /// Empty if the miner lists none.
+    pub(crate) algorithms: Vec<String>,
+}
+
+impl Login {
+    pub(crate) fn supports(&self, algorithm: Algorithm) -> bool {
+        let names = match algorithm {
+            Algorithm::RandomX => ["rx/0", "rx", "randomx", "randomx/0"],
+        };
+        let is_name = |listed: &String| names.iter().any(|name| listed.eq_ignore_ascii_case(name));
+        self.algorithms.is_empty() || self.algorithms.iter().any(is_name)
+    }
+}
+
+/// A share. Its session ID is ignored, because the connection identifies the miner.
+#[derive(Debug)]
+pub(crate) struct Submit {
+    pub(crate) job_id: String,
+    pub(crate) nonce: Nonce,
+    pub(crate) result: Option<[u8; 32]>,
+}
+
+/// A job as it is sent. Bytes are in hexadecimal.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct JobMessage {
+    pub(crate) blob: String,
+    pub(crate) job_id: String,
+    pub(crate) target: String,
+    pub(crate) algo: String,
+    pub(crate) height: u64,
+    pub(crate) seed_hash: String,
+    /// The session's ID.
+    #[serde(default)]
+    pub(crate) id: String,
+}
+
+#[derive(Deserialize)]
+struct RawRequest<'a> {
+    #[serde(borrow, default)]
+    id: Option<&'a RawValue>,
+    method: String,
+    #[serde(default)]
+    params: Value,
+}
+
+/// Reads one line.
+///
+/// # Errors
+/// A message for the miner, when the line is not a request.
+pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
+    const NO_REQUEST: &str = "the line is not a JSON request of Monero's stratum protocol";
+    // The JSON library would also read an array as the fields in their order.
+    if !line.trim_start().starts_with('{') {
+        return Err(NO_REQUEST);
+    }
+    let raw: RawRequest<'_> = serde_json::from_str(line).map_err(|_| NO_REQUEST)?;
+    let id = RequestId::read(raw.id).ok_or("the id must be a number, a string or null")?;
+    let call = match raw.method.as_str() {
+        "login" => Call::Login(login(&raw.params)),
+        "submit" => Call::Submit(submit(&raw.params)),
+        "keepalived" | "keepalive" => Call::KeepAlive,
+        "getjob" => Call::GetJob,
+        other => Call::Unknown(other.chars().take(METHOD_CHARS_MAX).collect()),
+    };
+    Ok(Request { id, call })
+}
+
+fn login(params: &Value) -> Login {
+    let text = |value: &Value| value.as_str().map(str::to_owned);
+    Login {
+        user: text(&params["login"]).unwrap_or_default(),
+        password: text(&params["pass"]),
+        rig_id: text(&params["rigid"]),
+        agent: clean_agent(params["agent"].as_str().unwrap_or_default()),
+        algorithms: match &params["algo"] {
+            Value::Array(names) => names.iter().filter_map(text).collect(),
+            name => text(name).into_iter().collect(),
+        },
+    }
+}
+
+fn submit(params: &Value) -> Result<Submit, &'static str> {
+    let job_id = params["job_id"].as_str();
+    let nonce = params["nonce"].as_str().and_then(from_hex);
+    let result = match &params["result"] {
+        Value::Null => None,
+        result => {
+            let hash = result.as_str().and_then(from_hex);
+            Some(hash.ok_or("the result must be 64 hexadecimal digits")?)
+        }
+    };
+    Ok(Submit {
+        job_id: job_id.ok_or("a share requires a job_id")?.to_owned(),
+        nonce: nonce.ok_or("the nonce must be 8 hexadecimal digits")?,
+        result,
+    })
+}
+
+/// Exactly `N` bytes.
+pub(crate) fn from_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
+    let mut bytes = [0; N];
+    hex::decode_to_slice(text, &mut bytes).ok()?;
+    Some(bytes)
+}
+
+fn begin_response(out: &mut BytesMut, id: &RequestId) {
+    out.put_slice(br#"{"id":"#);
+    out.put_slice(id.as_bytes());
+    out.put_slice(br#","jsonrpc":"2.0","#);
+}
+
+pub(crate) fn write_result(out: &mut BytesMut, id: &RequestId, result: &impl Serialize) {
+    begin_response(out, id);
+    out.put_slice(br#""error":null,"result":"#);
+    put_json(out, result);
+    out.put_slice(b"}\n");
+}
+
+pub(crate) fn write_status(out: &mut BytesMut, id: &RequestId, status: &str) {
+    write_result(out, id, &json!({"status": status}));
+}
+
+/// The extension `nicehash` is not offered: it would reserve the last byte of the nonce, which
+/// xmrig-proxy uses to divide a job among its miners.
+pub(crate) fn write_login(out: &mut BytesMut, id: &RequestId, job: &JobMessage) {
+    let result = json!({
+        "id": job.id,
+        "job": job,
+        "extensions": ["algo", "keepalive"],
+        "status": "OK",
+    });
+    write_result(out, id, &result);
+}
+
+pub(crate) fn write_error(out: &mut BytesMut, id: &RequestId, message: &str) {
+    // xmrig-proxy copies the message into its own JSON without escaping it.
+    let plain = |c: char| match c {
+        '"' => '\'',
+        '\\' => '/',
+        _ if c.is_control() => ' ',
+        _ => c,
+    };
+    let message: String = message.chars().map(plain).collect();
+    begin_response(out, id);
+    if id.is_null() {
+        // XMRig shows an error without an ID only if it has a method.
+        out.put_slice(br#""method":"error","#);
+    }
+    out.put_slice(br#""error":{"code":-1,"message":"#);
+    put_json(out, &message);
+    out.put_slice(b"}}\n");
+}
+
+pub(crate) fn write_notification(out: &mut BytesMut, method: &str, params: &impl Serialize) {
+    out.put_slice(br#"{"jsonrpc":"2.0","method":"#);
+    put_json(out, &method);
+    out.put_slice(br#","params":"#);
+    put_json(out, params);
+    out.put_slice(b"}\n");
+}

@@ -1,0 +1,295 @@
+//! A small miner for the demo and for tests. It speaks the protocol as XMRig does, and computes one hash
+//! at a time.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{FutureExt, SinkExt, StreamExt};
+use raftpool_monero_chain::template::NONCE_BYTES;
+use raftpool_randomx::{Algorithm, HashError};
+use serde_json::{Value, json};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+use tokio_util::codec::{Framed, LinesCodec, LinesCodecError};
+
+use crate::hasher::Hasher;
+use crate::messages::{JobMessage, from_hex};
+use crate::work::NONCE_OFFSET;
+
+const LINE_BYTES_MAX: usize = 16 * 1024;
+/// As in XMRig.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
+
+/// Why a [`Miner`] could not do what it was asked.
+#[derive(Debug, thiserror::Error)]
+pub enum MinerError {
+    /// The pool rejected the login or the share with this message.
+    #[error("rejected by the pool: {0}")]
+    Rejected(String),
+    /// The pool is closing the connection, with this message.
+    #[error("disconnected by the pool: {0}")]
+    Disconnected(String),
+    /// The connection failed, ended or timed out.
+    #[error("cannot communicate with the pool")]
+    Connection(#[from] io::Error),
+    /// XMRig would not accept what the pool sent.
+    #[error("invalid message from the pool: {0}")]
+    Protocol(&'static str),
+    /// The miner's own hasher failed.
+    #[error(transparent)]
+    Hash(#[from] HashError),
+}
+
+impl From<LinesCodecError> for MinerError {
+    fn from(error: LinesCodecError) -> Self {
+        match error {
+            LinesCodecError::Io(error) => Self::Connection(error),
+            LinesCodecError::MaxLineLengthExceeded => Self::Protocol("the line is too long"),
+        }
+    }
+}
+
+/// A job as a miner receives it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct MinerJob {
+    /// Its ID.
+    pub id: String,
+    /// The input of the hash, with a nonce of zero.
+    pub blob: Vec<u8>,
+    /// The last 8 bytes of a share's hash are a little-endian number below this one.
+    pub target: u64,
+    /// The block's height.
+    pub height: u64,
+    /// The RandomX key.
+    pub seed: [u8; 32],
+}
+
+impl MinerJob {
+    /// The difficulty of its shares.
+    pub fn difficulty(&self) -> u64 {
+        u64::MAX / self.target.max(1)
+    }
+
+    fn read(job: Value) -> Option<Self> {
+        let job: JobMessage = serde_json::from_value(job).ok()?;
+        let blob = hex::decode(&job.blob).ok()?;
+        let is_valid = job.algo == "rx/0" && blob.len() >= NONCE_OFFSET + NONCE_BYTES;
+        is_valid.then_some(Self {
+            target: u64::from_le_bytes(from_hex(&job.target)?),
+            seed: from_hex(&job.seed_hash)?,
+            id: job.job_id,
+            blob,
+            height: job.height,
+        })
+    }
+}
+
+/// A share.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Solution {
+    /// The ID of its job.
+    pub job_id: String,
+    /// Its nonce, in the byte order of the blob.
+    pub nonce: [u8; NONCE_BYTES],
+    /// Its hash; `None` from a miner without a hasher.
+    pub result: Option<[u8; 32]>,
+}
+
+/// One connection to a pool.
+pub struct Miner {
+    lines: Framed<TcpStream, LinesCodec>,
+    hasher: Option<Arc<dyn Hasher>>,
+    session_id: Value,
+    last_request_id: u64,
+    job: MinerJob,
+    next_nonce: u32,
+}
+
+impl Miner {
+    /// Logs in. Without a hasher every nonce is taken for a share, which is right at difficulty 1.
+    ///
+    /// # Errors
+    /// [`MinerError::Rejected`] for an invalid login, and while the pool has no jobs.
+    pub async fn connect(
+        pool: SocketAddr,
+        login: &str,
+        hasher: Option<Arc<dyn Hasher>>,
+    ) -> Result<Self, MinerError> {
+        let connected = timeout(RESPONSE_TIMEOUT, TcpStream::connect(pool)).await;
+        let stream = connected.map_err(io::Error::from)??;
+        stream.set_nodelay(true)?;
+        let mut miner = Self {
+            lines: Framed::new(stream, LinesCodec::new_with_max_length(LINE_BYTES_MAX)),
+            hasher,
+            session_id: Value::Null,
+            last_request_id: 0,
+            job: MinerJob::default(),
+            next_nonce: 0,
+        };
+        let agent = concat!("raftpool-monero-miner/", env!("CARGO_PKG_VERSION"));
+        let params = json!({"login": login, "pass": "x", "agent": agent, "algo": ["rx/0"]});
+        let result = miner.call("login", params).await?;
+        miner.session_id = result["id"].clone();
+        miner.take_job(result["job"].clone())?;
+        Ok(miner)
+    }
+
+    /// The newest job that was read.
+    pub fn job(&self) -> &MinerJob {
+        &self.job
+    }
+
+    /// Waits for a new job.
+    ///
+    /// # Errors
+    /// When the connection ends.
+    pub async fn next_job(&mut self) -> Result<&MinerJob, MinerError> {
+        while self.receive().await?["method"] != "job" {}
+        Ok(&self.job)
+    }
+
+    /// Hashes until it has a share of the newest job.
+    ///
+    /// # Errors
+    /// When the connection ends or the hasher fails.
+    pub async fn find_share(&mut self) -> Result<Solution, MinerError> {
+        loop {
+            while let Some(received) = self.receive().now_or_never() {
+                received?;
+            }
+            let nonce = self.next_nonce.to_le_bytes();
+            self.next_nonce = self.next_nonce.wrapping_add(1);
+            let result = match self.hasher.clone() {
+                Some(hasher) => Some(hash(hasher, self.job.clone(), nonce).await?),
+                None => None,
+            };
+            let tail = result.and_then(|hash| hash.last_chunk::<8>().copied());
+            if tail.is_none_or(|tail| u64::from_le_bytes(tail) < self.job.target) {
+                return Ok(Solution {
+                    job_id: self.job.id.clone(),
+                    nonce,
+                    result,
+                });
+            }
+        }
+    }
+
+    /// Submits a share and waits for the response.
+    ///
+    /// # Errors
+    /// After [`MinerError::Rejected`], the connection can still be used.
+    pub async fn submit(&mut self, solution: &Solution) -> Result<(), MinerError> {
+        let params = json!({
+            "id": self.session_id,
+            "job_id": solution.job_id,
+            "nonce": hex::encode(solution.nonce),
+            "result": solution.result.map(hex::encode),
+            "algo": "rx/0",
+        });
+        match self.call("submit", params).await?["status"] == "OK" {
+            true => Ok(()),
+            false => Err(MinerError::Protocol("the status is not OK")),
+        }
+    }
+
+    /// Finds a share and submits it.
+    ///
+    /// # Errors
+    /// As [`Self::find_share`] and [`Self::submit`].
+    pub async fn mine_share(&mut self) -> Result<(), MinerError> {
+        let solution = self.find_share().await?;
+        self.submit(&solution).await
+    }
+
+    async fn call(&mut self, method: &str, params: Value) -> Result<Value, MinerError> {
+        self.last_request_id += 1;
+        let id = self.last_request_id;
+        let request = json!({"id": id, "jsonrpc": "2.0", "method": method, "params": params});
+        let response = timeout(RESPONSE_TIMEOUT, self.exchange(request.to_string(), id)).await;
+        let response = response.map_err(io::Error::from)??;
+        match response["error"]["message"].as_str() {
+            Some(message) => Err(MinerError::Rejected(message.to_owned())),
+            None => Ok(response["result"].clone()),
+        }
+    }
+
+    async fn exchange(&mut self, request: String, id: u64) -> Result<Value, MinerError> {
+        self.lines.send(request).await?;
+        loop {
+            let message = self.receive().await?;
+            if message["id"].as_u64() == Some(id) {
+                return Ok(message);
+            }
+        }
+    }
+
+    /// Reads one message, and takes the job in it. Nothing is lost if the future is dropped.
+    async fn receive(&mut self) -> Result<Value, MinerError> {
+        let Some(line) = self.lines.next().await else {
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+        };
+        let message: Value =
+            serde_json::from_str(&line?).map_err(|_| MinerError::Protocol("it is not JSON"))?;
+        if message["method"] == "job" {
+            self.take_job(message["params"].clone())?;
+        }
+        if message["id"].is_null()
+            && let Some(reason) = message["error"]["message"].as_str()
+        {
+            return Err(MinerError::Disconnected(reason.to_owned()));
+        }
+        Ok(message)
+    }
+
+    fn take_job(&mut self, job: Value) -> Result<(), MinerError> {
+        let job = MinerJob::read(job).ok_or(MinerError::Protocol("the job is invalid"))?;
+        if job == self.job {
+            return Err(MinerError::Protocol("the job is a duplicate"));
+        }
+        (self.job, self.next_nonce) = (job, 0);
+        Ok(())
+    }
+}
+
+async fn hash(
+    hasher: Arc<dyn Hasher>,
+    mut job: MinerJob,
+    nonce: [u8; NONCE_BYTES],
+) -> Result<[u8; 32], MinerError> {
+    let hashed = tokio::task::spawn_blocking(move || {
+        // The hasher may be a node's as well, whose current seed a late job must not replace.
+        if !hasher.is_ready(&job.seed) {
+            hasher.set_seed(job.seed);
+        }
+        job.blob[NONCE_OFFSET..][..NONCE_BYTES].copy_from_slice(&nonce);
+        hasher.hash(Algorithm::RandomXV1, &job.seed, &job.blob)
+    });
+    Ok(hashed.await.map_err(io::Error::other)??)
+}
+
+/// Mines until the future is dropped, with a pause after each share. After any failure other than a
+/// rejected share, it connects to the next pool.
+pub async fn run(
+    pools: Vec<SocketAddr>,
+    login: String,
+    hasher: Option<Arc<dyn Hasher>>,
+    pause: Duration,
+) {
+    for pool in pools.into_iter().cycle() {
+        let error = match Miner::connect(pool, &login, hasher.clone()).await {
+            Err(error) => error,
+            Ok(mut miner) => loop {
+                match miner.mine_share().await {
+                    Ok(()) | Err(MinerError::Rejected(_)) => {}
+                    Err(error) => break error,
+                }
+                sleep(pause).await;
+            },
+        };
+        tracing::debug!(%pool, %error, "the Monero miner is reconnecting");
+        sleep(RECONNECT_PAUSE).await;
+    }
+}

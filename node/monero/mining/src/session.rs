@@ -1,0 +1,305 @@
+//! One miner's session: its login, the jobs that it was sent, and its shares. It does no I/O.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use bytes::BytesMut;
+use raftpool_ledger::command::RejectReason;
+use raftpool_stratum::{
+    Answer, Client, LineSession, MalformedLines, Next, Protocol, Refusal, RefusalKind, RequestId,
+    SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+};
+
+use crate::coin::{Context, Monero};
+use crate::jobs::{JOBS_KEPT, Job};
+use crate::messages::{self, Call, JobMessage, Login, Request, Submit};
+use crate::work::{Work, extra_nonce, share_difficulty};
+
+/// The label of connections that are closed because the node has no jobs.
+const NO_JOBS: &str = "no_jobs";
+const NOT_LOGGED_IN: &str = "log in first";
+
+/// A job as this miner received it.
+struct SentJob {
+    /// One of the server's unique numbers, from which the job's ID and extra nonce are derived.
+    number: u64,
+    job: Arc<Job>,
+    difficulty: u64,
+}
+
+pub(crate) struct Session {
+    client: Arc<Client>,
+    /// Begins every ID, so that a proxy cannot confuse the jobs of two nodes or of two starts.
+    tag: String,
+    /// The login whose response waits for the first job.
+    login_id: Option<RequestId>,
+    /// Oldest first.
+    sent: VecDeque<SentJob>,
+    malformed_lines: MalformedLines,
+    requests_before_login: u32,
+}
+
+impl LineSession<Monero> for Session {
+    fn is_ready(&self) -> bool {
+        self.client.is_authorized()
+    }
+
+    fn line(&mut self, line: &str, context: &Context, out: &mut BytesMut) -> Next {
+        if line.trim().is_empty() {
+            return Next::Continue;
+        }
+        if !self.client.is_authorized() {
+            self.requests_before_login += 1;
+            if self.requests_before_login > context.requests_before_authorization_max() {
+                let message = "too many requests before the login";
+                self.reject_line(RefusalKind::TooMany, message, context, out);
+                return Next::Close("chatty");
+            }
+            if !context.allows_request(self.client.remote()) {
+                self.reject_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
+                return Next::Close(TOO_FAST);
+            }
+        }
+        match messages::parse(line) {
+            Ok(request) => self.request(request, context, out),
+            Err(problem) => {
+                self.reject_line(RefusalKind::Malformed, problem, context, out);
+                match self.malformed_lines.note(context.malformed_lines_max()) {
+                    true => Next::Close("malformed"),
+                    false => Next::Continue,
+                }
+            }
+        }
+    }
+
+    fn answer(&self, Answer { id, result }: Answer, out: &mut BytesMut) {
+        match result {
+            Ok(()) => messages::write_status(out, &id, "OK"),
+            Err(refusal) => messages::write_error(out, &id, &refusal.message),
+        }
+    }
+
+    fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
+        let Some(message) = self.issue(job, context) else {
+            return;
+        };
+        match self.login_id.take() {
+            Some(id) => messages::write_login(out, &id, &message),
+            None => messages::write_notification(out, "job", &message),
+        }
+    }
+
+    /// A target is part of a job.
+    fn sends_job_on_retarget(&self) -> bool {
+        true
+    }
+
+    /// The protocol cannot pause a miner: it works on its last job for as long as it is connected.
+    fn jobs_withdrawn(&mut self, context: &Context, out: &mut BytesMut) -> Next {
+        self.last_word(no_jobs(context), out);
+        Next::Close(NO_JOBS)
+    }
+
+    fn redirect(&self, context: &Context, out: &mut BytesMut) {
+        if let Some((host, port)) = &context.coin().reconnect_to {
+            // XMRig requires the port as a string.
+            messages::write_notification(out, "client.reconnect", &(host, port.to_string()));
+        }
+    }
+
+    /// In this protocol it is the miner that pings.
+    fn ping(&self, _: &mut BytesMut) {}
+
+    fn last_word(&self, message: &str, out: &mut BytesMut) {
+        messages::write_error(out, &RequestId::null(), message);
+    }
+}
+
+impl Session {
+    pub(crate) fn new(client: Arc<Client>, context: &Context) -> Self {
+        Self {
+            client,
+            tag: format!("{:08x}", context.coin().identity.tag()),
+            login_id: None,
+            sent: VecDeque::new(),
+            malformed_lines: MalformedLines::default(),
+            requests_before_login: 0,
+        }
+    }
+
+    fn request(&mut self, request: Request, context: &Context, out: &mut BytesMut) -> Next {
+        let Request { id, call } = request;
+        match call {
+            Call::Login(login) => return self.log_in(id, &login, context, out),
+            Call::Submit(submit) => {
+                if let Err(refusal) = self.submit(&id, submit, context) {
+                    messages::write_error(out, &id, &refusal.message);
+                }
+            }
+            Call::KeepAlive => messages::write_status(out, &id, "KEEPALIVED"),
+            Call::GetJob => match context.coin().board().current() {
+                None => messages::write_error(out, &id, no_jobs(context)),
+                Some(job) => match self.issue(&job, context) {
+                    Some(message) => messages::write_result(out, &id, &message),
+                    None => messages::write_error(out, &id, NOT_LOGGED_IN),
+                },
+            },
+            Call::Unknown(method) => {
+                let message = format!(
+                    "unknown method `{method}`: this port is for Monero miners such as XMRig"
+                );
+                if !self.client.is_authorized() {
+                    let remote = self.client.remote();
+                    context.note_rejected_request(remote, RefusalKind::Handshake, &message);
+                }
+                messages::write_error(out, &id, &message);
+            }
+        }
+        Next::Continue
+    }
+
+    fn reject_line(&self, kind: RefusalKind, message: &str, context: &Context, out: &mut BytesMut) {
+        context.note_rejected_request(self.client.remote(), kind, message);
+        self.last_word(message, out);
+    }
+
+    fn log_in(
+        &mut self,
+        id: RequestId,
+        login: &Login,
+        context: &Context,
+        out: &mut BytesMut,
+    ) -> Next {
+        let (remote, was_authorized) = (self.client.remote(), self.client.is_authorized());
+        let Some(job) = context.coin().board().current() else {
+            context.note_rejected_request(remote, RefusalKind::Unavailable, no_jobs(context));
+            messages::write_error(out, &id, no_jobs(context));
+            return Next::Close(NO_JOBS);
+        };
+        match self.authorize(login, &job, context) {
+            Ok(remarks) => {
+                for remark in remarks {
+                    context.note_remark(remote, &remark);
+                }
+                self.login_id = Some(id);
+                // After the first login, the server sends the job.
+                if was_authorized {
+                    self.job(&job, context, out);
+                }
+                Next::Continue
+            }
+            Err(refusal) => {
+                context.note_rejected_login(remote, &refusal);
+                messages::write_error(out, &id, &refusal.message);
+                // XMRig logs in once for each connection, and would otherwise wait on this one.
+                match was_authorized {
+                    true => Next::Continue,
+                    false => Next::Close(refusal.closes.unwrap_or("unauthorized")),
+                }
+            }
+        }
+    }
+
+    /// Returns remarks about the login.
+    fn authorize(
+        &self,
+        login: &Login,
+        job: &Job,
+        context: &Context,
+    ) -> Result<Vec<String>, Refusal> {
+        let algorithm = job.template.algorithm;
+        if !login.supports(algorithm) {
+            let name = algorithm.name();
+            let message = format!("unsupported algorithm: Monero requires {name}");
+            return Err(Refusal::other(message).of_kind(RefusalKind::Algorithm));
+        }
+        let (worker, password) = (login.rig_id.as_deref(), login.password.as_deref());
+        if let Some(again) = context.authorize_again(&login.user, worker, password, &self.client) {
+            return again;
+        }
+        self.client.set_agent(login.agent.clone());
+        let mut grant = context.authorize(&login.user, worker, password, self.client.visitor())?;
+        let remarks = std::mem::take(&mut grant.remarks);
+        grant.take_effect(&self.client, Protocol::STRATUM);
+        Ok(remarks)
+    }
+
+    /// Gives a job a new ID and extra nonce, so that no job is ever repeated, at which XMRig would
+    /// disconnect. `None` before the login.
+    fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
+        let difficulty = context.difficulty_for(&self.client, job)?;
+        let number = context.unique_number();
+        if self.sent.len() >= JOBS_KEPT {
+            self.sent.pop_front();
+        }
+        self.sent.push_back(SentJob {
+            number,
+            job: job.clone(),
+            difficulty,
+        });
+        let template = &job.template;
+        let work = template.work(&extra_nonce(context.coin().identity, number));
+        Some(JobMessage {
+            blob: hex::encode(work.blob()),
+            job_id: format!("{}{number:x}", self.tag),
+            target: hex::encode(share_difficulty(difficulty).target()),
+            algo: template.algorithm.name().to_owned(),
+            height: template.height,
+            seed_hash: hex::encode(template.seed_hash.0),
+            id: format!("{}{:x}", self.tag, self.client.id()),
+        })
+    }
+
+    fn submit(
+        &self,
+        id: &RequestId,
+        submit: Result<Submit, &'static str>,
+        context: &Context,
+    ) -> Result<(), Refusal> {
+        let client = &self.client;
+        if !client.is_authorized() {
+            return Err(context.reject(client, RejectReason::Unauthorized, NOT_LOGGED_IN));
+        }
+        let submit =
+            submit.map_err(|problem| context.reject(client, RejectReason::Malformed, problem))?;
+        let sent = self.find(&submit.job_id, context)?;
+        let target = share_difficulty(sent.difficulty);
+        if submit.result.is_some_and(|hash| !target.is_met_by(&hash)) {
+            return Err(context.reject_low_difficulty(client, sent.difficulty));
+        }
+        let share = SubmittedShare {
+            id: id.clone(),
+            job: sent.job.clone(),
+            work: Work {
+                extra_nonce: extra_nonce(context.coin().identity, sent.number),
+                nonce: submit.nonce,
+                result: submit.result,
+            },
+            difficulty: sent.difficulty,
+        };
+        context.submit(client, share)
+    }
+
+    fn find(&self, job_id: &str, context: &Context) -> Result<&SentJob, Refusal> {
+        let digits = job_id.strip_prefix(self.tag.as_str());
+        let number = digits.and_then(|digits| u64::from_str_radix(digits, 16).ok());
+        let first_kept = self.sent.front().map_or(0, |sent| sent.number);
+        let is_forgotten = |number: u64| self.client.id() < number && number < first_kept;
+        match self.sent.iter().find(|sent| Some(sent.number) == number) {
+            Some(sent) if sent.job.number >= context.coin().board().oldest_number() => Ok(sent),
+            None if !number.is_some_and(is_forgotten) => {
+                Err(context.reject_unknown_job(&self.client))
+            }
+            _ => {
+                let message = "stale share: the job has expired";
+                Err(context.reject_without_fault(&self.client, RejectReason::Stale, message))
+            }
+        }
+    }
+}
+
+fn no_jobs(context: &Context) -> &'static str {
+    // Jobs may have returned in the meantime.
+    let withdrawal = context.coin().board().withdrawal();
+    withdrawal.unwrap_or("no jobs: try again")
+}

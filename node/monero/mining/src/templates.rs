@@ -1,0 +1,177 @@
+//! Templates become jobs: at once on a new tip, and periodically for new fees and a new timestamp.
+//!
+//! Jobs are withdrawn while work on them would be wasted, so that miners move to another node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_monero_chain::{
+    Address, BlockTemplate, ChainError, Daemon, DaemonSet, Failure, Network, TemplateError,
+    TransportError,
+};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::feed::Condition;
+use crate::hasher::Hasher;
+use crate::jobs::JobBoard;
+use crate::work::NONCE_OFFSET;
+
+/// The interval for [`DaemonSet::run`]. On average, miners work on an old tip for half of it.
+pub const TIP_POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// How long one daemon may take for a template before the next one is tried.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// How long jobs go on without a daemon or hasher. A restart of either should not disconnect all miners.
+const OUTAGE_MAX: Duration = Duration::from_secs(20);
+
+/// The smallest reward of a block without fees, and that of every mainnet block since 2022.
+const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
+/// Until the tail emission, each block emits 2^-19 of the remaining supply.
+const EMISSION_SPEED: u32 = 19;
+
+/// A template and its reward without fees.
+struct Offer {
+    template: BlockTemplate,
+    base_reward_atomic: u64,
+}
+
+/// Feeds a [`JobBoard`].
+#[derive(Clone)]
+pub(crate) struct Templates {
+    pub(crate) board: Arc<JobBoard>,
+    pub(crate) daemons: DaemonSet,
+    pub(crate) hasher: Arc<dyn Hasher>,
+    pub(crate) pool_address: Address,
+    pub(crate) network: Network,
+    /// The age at which a job on an unchanged tip is replaced.
+    pub(crate) refresh: Duration,
+}
+
+impl Templates {
+    /// Runs until it is dropped.
+    pub(crate) async fn follow(self) {
+        let mut members = self.daemons.subscribe();
+        let mut failing_since = None;
+        loop {
+            let wait = match self.update().await {
+                Ok(wait) => {
+                    failing_since = None;
+                    wait
+                }
+                Err(condition) => {
+                    let since = *failing_since.get_or_insert_with(Instant::now);
+                    let is_final = matches!(condition, Condition::Unsupported(_));
+                    if is_final || since.elapsed() >= OUTAGE_MAX {
+                        self.board.withdraw(condition);
+                    }
+                    RETRY_INTERVAL
+                }
+            };
+            tokio::select! {
+                () = sleep(wait) => {}
+                _ = members.changed() => {}
+                () = self.board.block_accepted.notified() => {}
+            }
+        }
+    }
+
+    /// Publishes a job if one is due, and returns the time until the next.
+    async fn update(&self) -> Result<Duration, Condition> {
+        let Offer {
+            template,
+            base_reward_atomic,
+        } = self.request().await?;
+        self.hasher.set_seed(template.seed_hash.0);
+        if let Some(next) = template.next_seed_hash {
+            self.hasher.prepare(next.0);
+        }
+        let can_verify = self.hasher.is_ready(&template.seed_hash.0);
+        let job = match self.board.current() {
+            None if !can_verify => return Err(Condition::HasherUnavailable),
+            Some(job)
+                if job.template.prev_hash == template.prev_hash
+                    && job.published.elapsed() < self.refresh =>
+            {
+                job
+            }
+            _ => self.board.publish(template, base_reward_atomic),
+        };
+        match can_verify {
+            true => Ok(self.refresh.saturating_sub(job.published.elapsed())),
+            false => Err(Condition::HasherUnavailable),
+        }
+    }
+
+    async fn request(&self) -> Result<Offer, Condition> {
+        let healthy = self.daemons.healthy();
+        let highest = healthy.first().map_or(0, |(_, info)| info.tip_height);
+        let query = |daemon| self.request_from(daemon, highest);
+        match self.daemons.query(query).await {
+            Ok(offer) => offer.map_err(Condition::Unsupported),
+            Err(ChainError {
+                failure: Failure::Template(error),
+                ..
+            }) => Err(Condition::Unsupported(error)),
+            Err(error) => Err(Condition::NoDaemon(error)),
+        }
+    }
+
+    /// A fork is a result, so that the query ends with it. A daemon that still offers the old version has
+    /// missed the upgrade, and its chain pays nothing.
+    async fn request_from(
+        &self,
+        daemon: Daemon,
+        highest_tip: u64,
+    ) -> Result<Result<Offer, TemplateError>, ChainError> {
+        let error = |failure| ChainError {
+            endpoint: format!("daemon {}", daemon.name()),
+            method: "get_block_template",
+            failure,
+        };
+        let request = daemon.block_template(&self.pool_address);
+        let template = match timeout(REQUEST_TIMEOUT, request).await {
+            Ok(Ok(template)) => template,
+            Ok(Err(ChainError {
+                failure: Failure::Template(fork @ TemplateError::UnsupportedFork { .. }),
+                ..
+            })) => return Ok(Err(fork)),
+            Ok(Err(other)) => return Err(other),
+            Err(_) => {
+                let timed_out = TransportError::OutcomeUnknown("the request timed out".to_owned());
+                return Err(error(Failure::Transport(timed_out)));
+            }
+        };
+        if template.height <= highest_tip {
+            let problem = "the template is for a height that is already mined";
+            return Err(error(Failure::InvalidResponse(problem.to_owned())));
+        }
+        if template.nonce_offset() != NONCE_OFFSET {
+            let layout = TemplateError::UnknownLayout("its nonce is not where miners expect it");
+            return Err(error(Failure::Template(layout)));
+        }
+        let base_reward_atomic = self.base_reward(&daemon, &template).await;
+        Ok(Ok(Offer {
+            template,
+            base_reward_atomic,
+        }))
+    }
+
+    /// The reward without fees. A template does not separate them, and with them PPS would pay as FPPS
+    /// does, and FPPS would pay them twice.
+    async fn base_reward(&self, daemon: &Daemon, template: &BlockTemplate) -> u64 {
+        if template.transaction_count == 0 {
+            return template.reward_atomic;
+        }
+        let mut emission = TAIL_EMISSION_ATOMIC;
+        if self.network != Network::Mainnet {
+            // A daemon with `--restricted-rpc` rejects this, which leaves the lower bound.
+            let request = daemon.coinbase_sum(template.height - 1, 1);
+            if let Ok(Ok(parent)) = timeout(REQUEST_TIMEOUT, request).await {
+                let parent = u64::try_from(parent.emission_atomic).unwrap_or(0);
+                emission = emission.max(parent - (parent >> EMISSION_SPEED));
+            }
+        }
+        emission.min(template.reward_atomic)
+    }
+}

@@ -1,0 +1,100 @@
+//! What a miner hashed for one share.
+//!
+//! Every job that is sent has an extra nonce of its own, even if only its difficulty is new. A work is
+//! therefore valid on one connection, for one job and at one difficulty, and the server finds duplicates
+//! without asking the cluster (promise P2).
+
+use raftpool_coin::HashError;
+use raftpool_monero_chain::template::{ExtraNonce, Nonce};
+use raftpool_monero_chain::{Algorithm, BlockTemplate, Difficulty};
+use raftpool_stratum::NodeIdentity;
+
+use crate::hasher::Hasher;
+
+/// The position of the nonce in a hashing blob, which miners assume.
+pub(crate) const NONCE_OFFSET: usize = 39;
+
+const WRONG_RESULT: &str =
+    "wrong result: it is not the hash of this job and nonce; check the algorithm and the hardware";
+const NO_HASHER: &str = "the pool's hasher is unavailable, the share was not checked";
+
+/// One attempt at a job.
+pub(crate) struct Work {
+    pub(crate) extra_nonce: ExtraNonce,
+    pub(crate) nonce: Nonce,
+    /// The hash that the miner claims.
+    pub(crate) result: Option<[u8; 32]>,
+}
+
+impl Work {
+    /// The claimed hash is left out, so that it cannot make a duplicate look new.
+    pub(crate) fn fingerprint(&self) -> u128 {
+        let nonce = u32::from_le_bytes(self.nonce);
+        (u128::from_le_bytes(self.extra_nonce) << 32) | u128::from(nonce)
+    }
+
+    /// The proof-of-work hash. Blocks.
+    pub(crate) fn hash(
+        &self,
+        hasher: &dyn Hasher,
+        template: &BlockTemplate,
+    ) -> Result<[u8; 32], HashError> {
+        let algorithm = match template.algorithm {
+            Algorithm::RandomX => raftpool_randomx::Algorithm::RandomXV1,
+        };
+        let blob = template.work(&self.extra_nonce).hashing_blob(self.nonce);
+        let attempt = || hasher.hash(algorithm, &template.seed_hash.0, &blob);
+        let hashed = match attempt() {
+            // The second attempt waits for the restarted hasher.
+            Err(raftpool_randomx::HashError::ChildFailed) => attempt(),
+            hashed => hashed,
+        };
+        let hash = hashed.map_err(|_| HashError::Unavailable(NO_HASHER))?;
+        match self.result.is_none_or(|result| result == hash) {
+            true => Ok(hash),
+            false => Err(HashError::Invalid(WRONG_RESULT)),
+        }
+    }
+}
+
+/// The extra nonce for one of the server's unique numbers. The three inputs have more bits than fit, so
+/// they are hashed, which also keeps the number of nodes and jobs off the chain.
+pub(crate) fn extra_nonce(identity: NodeIdentity, number: u64) -> ExtraNonce {
+    let mut hasher = blake3::Hasher::new();
+    for part in [identity.node_id, identity.epoch, number] {
+        hasher.update(&part.to_be_bytes());
+    }
+    let mut extra_nonce = ExtraNonce::default();
+    hasher.finalize_xof().fill(&mut extra_nonce);
+    extra_nonce
+}
+
+/// A share difficulty in the chain's terms.
+pub(crate) fn share_difficulty(difficulty: u64) -> Difficulty {
+    Difficulty::new(difficulty.into()).unwrap_or(Difficulty::MIN)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use super::*;
+
+    #[test]
+    fn works_differ_by_node_epoch_number_and_nonce_but_not_by_their_claim() {
+        let mut fingerprints = HashSet::new();
+        for (node_id, epoch) in [(1, 1), (1, 2), (2, 1), (1 << 32, 1)] {
+            for number in 0..50 {
+                for (nonce, result) in [(0, None), (1, None), (1, Some([1; 32]))] {
+                    let work = Work {
+                        extra_nonce: extra_nonce(NodeIdentity { node_id, epoch }, number),
+                        nonce: [0, 0, 0, nonce],
+                        result,
+                    };
+                    fingerprints.insert(work.fingerprint());
+                }
+            }
+        }
+        assert_eq!(fingerprints.len(), 4 * 50 * 2);
+    }
+}

@@ -1,0 +1,53 @@
+//! Found blocks.
+
+use raftpool_ledger::cluster;
+use raftpool_ledger::view::LedgerView;
+
+use crate::fakes::BASE_REWARD;
+use crate::harness::{Pool, assert_rejected, until};
+
+const SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
+
+#[tokio::test]
+async fn a_block_reaches_every_daemon_despite_failures_and_is_recorded_under_its_id() {
+    let pool = Pool::start().await;
+    pool.grow(|chain| {
+        chain.difficulty = 4;
+        chain.fees = 1_000;
+        chain.lost_submissions = 2;
+    })
+    .await;
+    let mut miner = pool.connect(4).await.unwrap();
+    let (mut blob, share) = (miner.job().blob.clone(), miner.find_share().await.unwrap());
+    miner.submit(&share).await.unwrap();
+    // No poll is needed for the next job.
+    until(|| pool.feed.template().unwrap().height == 3).await;
+    assert_eq!(pool.metric(SUBMISSIONS, "failed"), 2);
+    assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 1);
+    blob[39..43].copy_from_slice(&share.nonce);
+    for daemon in &pool.daemons {
+        let chain = daemon.chain.lock();
+        assert_eq!(chain.submitted[0].serialize_hashable(), blob);
+        let id = chain.ids[2];
+        let recorded = cluster::read(&*pool.cluster, |state| LedgerView::new(state).block(&id));
+        let recorded = recorded.unwrap().unwrap();
+        assert_eq!(recorded.height, 2);
+        assert_eq!(recorded.expected_atomic, BASE_REWARD);
+    }
+}
+
+#[tokio::test]
+async fn a_sibling_of_the_new_tip_is_submitted_but_an_older_block_is_stale() {
+    let pool = Pool::start().await;
+    pool.grow(|chain| chain.difficulty = 4).await;
+    let mut miner = pool.connect(4).await.unwrap();
+    let sibling = miner.find_share().await.unwrap();
+    let older = miner.find_share().await.unwrap();
+    pool.grow(|_| {}).await;
+    miner.submit(&sibling).await.unwrap();
+    until(|| pool.metric(SUBMISSIONS, "not_in_main_chain") == 1).await;
+    assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 0);
+    pool.grow(|_| {}).await;
+    assert_rejected(miner.submit(&older).await, "stale share");
+    assert_eq!(pool.daemons[0].chain.lock().submitted.len(), 1);
+}

@@ -1,0 +1,200 @@
+//! A daemon that serves variations of a recorded template, and a hasher without RandomX.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+
+use monero::consensus::{deserialize, serialize};
+use parking_lot::Mutex;
+use raftpool_monero_chain::transport::{BoxFuture, Bytes};
+use raftpool_monero_chain::{Transport, TransportError};
+use raftpool_monero_mining::Hasher;
+use raftpool_randomx::{Algorithm, Hash, HashError, Seed};
+use serde_json::{Value, json};
+
+/// The reward of the recorded template, which has no transactions.
+pub const BASE_REWARD: u64 = 35_184_338_534_400;
+/// The emission of the block before it.
+const PARENT_EMISSION: u64 = 35_184_405_643_328;
+
+fn recorded(method: &str) -> Value {
+    let mut results: Value = serde_json::from_str(include_str!("../testdata/daemon.json")).unwrap();
+    results[method].take()
+}
+
+#[derive(Default)]
+pub struct Chain {
+    /// The IDs of the main chain, by height.
+    pub ids: Vec<[u8; 32]>,
+    pub difficulty: u64,
+    pub major_version: u64,
+    /// `None`: the recorded one.
+    pub seed: Option<Seed>,
+    pub next_seed: Option<Seed>,
+    /// With fees, the template has one transaction.
+    pub fees: u64,
+    pub has_longer_hashing_blob: bool,
+    pub is_restricted: bool,
+    pub is_down: bool,
+    /// The number of submissions that get no response.
+    pub lost_submissions: u32,
+    pub submitted: Vec<monero::Block>,
+}
+
+impl Chain {
+    /// Somebody else has found a block.
+    pub fn grow(&mut self) {
+        self.ids.push([self.ids.len() as u8; 32]);
+    }
+
+    fn tip(&self) -> [u8; 32] {
+        *self.ids.last().unwrap()
+    }
+
+    fn respond(&mut self, method: &str, params: &Value) -> Result<Value, i64> {
+        let mut result = recorded(method);
+        match method {
+            "get_info" => {
+                result["height"] = json!(self.ids.len());
+                result["top_block_hash"] = json!(hex::encode(self.tip()));
+            }
+            "get_block_template" => self.fill_template(&mut result),
+            "submit_block" => {
+                let blob = hex::decode(params[0].as_str().unwrap()).unwrap();
+                let block: monero::Block = deserialize(&blob).unwrap();
+                // The real daemon also responds OK to a sibling and to a repetition.
+                if block.header.prev_id.0 == self.tip() {
+                    self.ids.push(block.id().0);
+                }
+                self.submitted.push(block);
+            }
+            "get_block_header_by_height" => {
+                let height = params["height"].as_u64().unwrap();
+                let id = self.ids.get(height as usize).ok_or(-2_i64)?;
+                result["block_header"]["hash"] = json!(hex::encode(id));
+                result["block_header"]["height"] = json!(height);
+            }
+            "get_coinbase_tx_sum" if !self.is_restricted => {
+                result["wide_emission_amount"] = json!(format!("{PARENT_EMISSION:#x}"));
+                result["wide_fee_amount"] = json!("0x5");
+            }
+            _ => return Err(-32601),
+        }
+        result["status"] = json!("OK");
+        Ok(result)
+    }
+
+    fn fill_template(&self, result: &mut Value) {
+        let blob = hex::decode(result["blocktemplate_blob"].as_str().unwrap()).unwrap();
+        let mut block: monero::Block = deserialize(&blob).unwrap();
+        block.header.major_version.0 = self.major_version;
+        block.header.prev_id = monero::Hash(self.tip());
+        if self.fees > 0 {
+            block.tx_hashes.push(monero::Hash([7; 32]));
+        }
+        let mut hashing_blob = block.serialize_hashable();
+        if self.has_longer_hashing_blob {
+            hashing_blob.push(0);
+        }
+        result["blocktemplate_blob"] = json!(hex::encode(serialize(&block)));
+        result["blockhashing_blob"] = json!(hex::encode(hashing_blob));
+        result["height"] = json!(self.ids.len());
+        result["wide_difficulty"] = json!(format!("{:#x}", self.difficulty));
+        result["expected_reward"] = json!(BASE_REWARD + self.fees);
+        for (field, seed) in [("seed_hash", self.seed), ("next_seed_hash", self.next_seed)] {
+            if let Some(seed) = seed {
+                result[field] = json!(hex::encode(seed));
+            }
+        }
+    }
+}
+
+pub struct FakeDaemon {
+    name: &'static str,
+    pub chain: Mutex<Chain>,
+}
+
+impl FakeDaemon {
+    /// It has one block, and a difficulty at which no share is a block.
+    pub fn new(name: &'static str) -> Arc<Self> {
+        let chain = Mutex::new(Chain {
+            ids: vec![[0; 32]],
+            difficulty: 1 << 60,
+            major_version: 16,
+            ..Chain::default()
+        });
+        Arc::new(Self { name, chain })
+    }
+
+    fn serve(&self, body: &[u8]) -> Result<Bytes, TransportError> {
+        let request: Value = serde_json::from_slice(body).unwrap();
+        let (method, mut chain) = (request["method"].as_str().unwrap(), self.chain.lock());
+        if chain.is_down {
+            return Err(TransportError::NotSent("connection refused".to_owned()));
+        }
+        if method == "submit_block" && chain.lost_submissions > 0 {
+            chain.lost_submissions -= 1;
+            return Err(TransportError::OutcomeUnknown("timed out".to_owned()));
+        }
+        let response = match chain.respond(method, &request["params"]) {
+            Ok(result) => json!({"result": result}),
+            Err(code) => json!({"error": {"code": code, "message": "failed"}}),
+        };
+        Ok(response.to_string().into())
+    }
+}
+
+impl Transport for FakeDaemon {
+    fn name(&self) -> &str {
+        self.name
+    }
+
+    fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        Box::pin(std::future::ready(self.serve(&body)))
+    }
+}
+
+#[derive(Default)]
+pub struct HasherState {
+    pub current: Option<Seed>,
+    pub previous: Option<Seed>,
+    pub next: Option<Seed>,
+    pub is_down: bool,
+    /// The results of the next calls.
+    pub failures: VecDeque<HashError>,
+    /// The hashes of recorded shares, by nonce.
+    pub recorded: HashMap<Vec<u8>, Hash>,
+}
+
+/// Hashes with BLAKE3, and keeps seeds as the real hasher does.
+#[derive(Default)]
+pub struct FakeHasher(pub Mutex<HasherState>);
+
+impl Hasher for FakeHasher {
+    fn set_seed(&self, seed: Seed) {
+        let mut state = self.0.lock();
+        if state.current != Some(seed) {
+            state.previous = state.current.replace(seed);
+        }
+    }
+
+    fn prepare(&self, next_seed: Seed) {
+        self.0.lock().next = Some(next_seed);
+    }
+
+    fn is_ready(&self, seed: &Seed) -> bool {
+        let state = self.0.lock();
+        !state.is_down && [state.current, state.previous, state.next].contains(&Some(*seed))
+    }
+
+    fn hash(&self, _: Algorithm, seed: &Seed, blob: &[u8]) -> Result<Hash, HashError> {
+        if !self.is_ready(seed) {
+            return Err(HashError::NotReady);
+        }
+        let mut state = self.0.lock();
+        if let Some(failure) = state.failures.pop_front() {
+            return Err(failure);
+        }
+        let recorded = state.recorded.get(&blob[39..43]).copied();
+        Ok(recorded.unwrap_or(*blake3::keyed_hash(seed, blob).as_bytes()))
+    }
+}

@@ -1,0 +1,27 @@
+//! The fuzz target for Monero's requests. It uses the fuzzer of the XELIS protocols.
+
+#[path = "../../../xelis/mining/tests/fuzz/engine.rs"]
+mod engine;
+#[path = "../../../xelis/mining/tests/fuzz/mutate.rs"]
+mod mutate;
+
+use crate::harness::{CONVERSATIONS, lines_of};
+
+/// Requests that the recordings lack, and inputs that once failed.
+const CORPUS: [&str; 3] = [
+    r#"{"id":7,"jsonrpc":"2.0","method":"keepalived","params":{"id":"session"}}"#,
+    r#"{"id":"a","method":"getjob"}"#,
+    r#"{"method":"login","params":{"login":"4A","algo":"rx/0"}}"#,
+];
+
+#[test]
+fn monero_request() {
+    let recorded = CONVERSATIONS.into_iter().flat_map(lines_of);
+    let recorded = recorded.map(|(_, line)| line.to_string());
+    let corpus = recorded.chain(CORPUS.map(str::to_owned));
+    engine::fuzz(
+        "monero_request",
+        corpus.map(String::into_bytes).collect(),
+        raftpool_monero_mining::fuzzing::request,
+    );
+}

@@ -1,0 +1,244 @@
+//! A pool of one server with two daemons.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use raftpool_ledger::coin::CoinCluster;
+use raftpool_ledger::command::Share;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::testing::{
+    MemoryCluster, add_coin, change_settings, finalize_version, sample_coin_settings,
+    sample_settings,
+};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster, Outcome, cluster, compose};
+use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
+use raftpool_monero_mining::miner::{Miner, MinerError};
+use raftpool_monero_mining::{Feed, Hasher, MoneroParts, default_config, start};
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+
+use crate::fakes::{Chain, FakeDaemon, FakeHasher};
+
+pub const MINER: &str = "42ey1afDFnn4886T7196doS9GPMzexD9gXpsZJDwVjeRVdFCSoHnv7KPbBeGpzJBzHRCAs9UxqeoyFQMYbqSWYTfJJQAWDm";
+pub const POOL: &str = "47Amm36YGKF8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7TPhUXC6";
+
+/// The recorded conversations with XMRig.
+pub const CONVERSATIONS: [&str; 2] = [
+    include_str!("../testdata/xmrig.jsonl"),
+    include_str!("../testdata/xmrig-nicehash.jsonl"),
+];
+
+const NOW_MS: u64 = 1_700_000_000_000;
+const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Each line of a conversation, and whether the miner sent it.
+pub fn lines_of(conversation: &str) -> Vec<(bool, Value)> {
+    let entries = conversation.lines();
+    let entries = entries.map(|entry| serde_json::from_str::<Value>(entry).unwrap());
+    entries
+        .map(|entry| (entry["from"] == "miner", entry["line"].clone()))
+        .collect()
+}
+
+pub fn bytes_of(text: &Value) -> Vec<u8> {
+    hex::decode(text.as_str().unwrap()).unwrap()
+}
+
+pub async fn until(mut condition: impl FnMut() -> bool) {
+    let begun = Instant::now();
+    while !condition() {
+        assert!(begun.elapsed() < DEADLINE, "timed out");
+        tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+}
+
+/// Moves the runtime's clock, which verifier threads do not see.
+pub async fn skip(seconds: u64) {
+    tokio::time::pause();
+    tokio::time::advance(Duration::from_secs(seconds)).await;
+    tokio::time::resume();
+}
+
+#[track_caller]
+pub fn assert_rejected<T>(result: Result<T, MinerError>, expected: &str) {
+    match result {
+        Err(MinerError::Rejected(message)) => assert!(message.contains(expected), "{message}"),
+        other => panic!("expected `{expected}`, got {:?}", other.err()),
+    }
+}
+
+struct Still;
+
+impl Clock for Still {
+    fn now_ms(&self) -> u64 {
+        NOW_MS
+    }
+}
+
+pub struct Pool {
+    pub server: StratumServer,
+    pub feed: Feed,
+    pub memory: Arc<MemoryCluster>,
+    pub cluster: Arc<dyn Cluster>,
+    pub daemons: [Arc<FakeDaemon>; 2],
+    pub set: DaemonSet,
+    pub hasher: Arc<FakeHasher>,
+    registry: prometheus::Registry,
+}
+
+impl Pool {
+    pub async fn start() -> Self {
+        Self::start_with(|_, _| {}).await
+    }
+
+    /// Returns when it has a job.
+    pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroParts)) -> Self {
+        let memory = Arc::new(MemoryCluster::new());
+        let monero = add_coin(coin().to_definition(), sample_coin_settings());
+        let settings = change_settings(sample_settings());
+        for body in [settings, finalize_version(1), monero] {
+            let committed = memory.propose_now(compose("test", NOW_MS, body));
+            assert_eq!(committed.unwrap().outcome, Outcome::Done);
+        }
+        let cluster = CoinCluster::of(memory.clone(), coin().params.id);
+        let daemons = [FakeDaemon::new("first"), FakeDaemon::new("second")];
+        let members = daemons.iter().map(|fake| Daemon::new(fake.clone()));
+        let set = DaemonSet::new(Network::Regtest, members.collect());
+        let (hasher, registry) = (Arc::new(FakeHasher::default()), prometheus::Registry::new());
+        let mut config = StratumConfig {
+            minimum_difficulty: 1,
+            job_refresh_ms: 600_000,
+            ..default_config(vec![([127, 0, 0, 1], 0).into()])
+        };
+        let mut monero = MoneroParts {
+            daemons: set.clone(),
+            hasher: hasher.clone(),
+            pool_address: Address::parse(POOL, Network::Regtest).unwrap(),
+            network: Network::Regtest,
+            reconnect_to: None,
+        };
+        change(&mut config, &mut monero);
+        let parts = StratumParts {
+            cluster: cluster.clone(),
+            clock: Arc::new(Still),
+            registry: registry.clone(),
+            identity: NodeIdentity {
+                node_id: 1,
+                epoch: 1,
+            },
+        };
+        let (server, feed) = start(config, parts, monero).await.unwrap();
+        set.poll().await;
+        until(|| feed.condition().is_mining()).await;
+        Self {
+            server,
+            feed,
+            memory,
+            cluster,
+            daemons,
+            set,
+            hasher,
+            registry,
+        }
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.server.local_addresses()[0]
+    }
+
+    /// A miner of the worker `rig`, at a fixed difficulty.
+    pub async fn connect(&self, difficulty: u64) -> Result<Miner, MinerError> {
+        let hasher: Arc<dyn Hasher> = Arc::new(FakeHasher::default());
+        let login = format!("{MINER}.rig+{difficulty}");
+        Miner::connect(self.address(), &login, Some(hasher)).await
+    }
+
+    /// Changes both daemons, and lets the node notice.
+    pub async fn change(&self, change: impl Fn(&mut Chain)) {
+        for daemon in &self.daemons {
+            change(&mut daemon.chain.lock());
+        }
+        self.set.poll().await;
+    }
+
+    /// Adds a block with this change, and waits for the job on it.
+    pub async fn grow(&self, change: impl Fn(&mut Chain)) {
+        self.change(|chain| {
+            chain.grow();
+            change(chain);
+        })
+        .await;
+        let height = self.daemons[0].chain.lock().ids.len() as u64;
+        until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
+    }
+
+    /// The shares that the ledger has credited to one of `MINER`'s workers.
+    pub fn credited(&self, worker: &str) -> u64 {
+        let worker = cluster::read(&*self.cluster, |state| {
+            LedgerView::new(state).worker(MINER, worker)
+        });
+        worker.unwrap().map_or(0, |worker| worker.shares)
+    }
+
+    pub fn last_share(&self) -> Share {
+        let mut bodies = self.memory.proposals().into_iter().rev();
+        let share = bodies.find_map(|command| match command.body? {
+            Body::CreditShares(batch) => batch.shares.last().cloned(),
+            _ => None,
+        });
+        share.unwrap()
+    }
+
+    /// The value of the series of a metric that has this label value.
+    pub fn metric(&self, name: &str, label: &str) -> u64 {
+        use prometheus::Encoder;
+        let mut text = Vec::new();
+        let encoder = prometheus::TextEncoder::new();
+        encoder.encode(&self.registry.gather(), &mut text).unwrap();
+        let (text, label) = (String::from_utf8(text).unwrap(), format!("\"{label}\"}} "));
+        let mut series = text.lines().filter(|line| line.starts_with(name));
+        let value = series.find_map(|line| line.split_once(label.as_str()));
+        value.map_or(0, |(_, value)| value.parse().unwrap())
+    }
+
+    pub async fn socket(&self) -> Socket {
+        let stream = TcpStream::connect(self.address()).await.unwrap();
+        Socket(BufReader::new(stream))
+    }
+}
+
+/// A connection that sends any line.
+pub struct Socket(BufReader<TcpStream>);
+
+impl Socket {
+    pub async fn request(&mut self, line: &str) -> Value {
+        let line = format!("{line}\n");
+        self.0.write_all(line.as_bytes()).await.unwrap();
+        self.read().await
+    }
+
+    pub async fn call(&mut self, method: &str, params: Value) -> Value {
+        let request = json!({"id": 1, "jsonrpc": "2.0", "method": method, "params": params});
+        self.request(&request.to_string()).await
+    }
+
+    /// `Null` at the end of the connection.
+    pub async fn read(&mut self) -> Value {
+        let mut line = String::new();
+        let read = tokio::time::timeout(DEADLINE, self.0.read_line(&mut line)).await;
+        match read.unwrap().unwrap() {
+            0 => Value::Null,
+            _ => serde_json::from_str(&line).unwrap(),
+        }
+    }
+}
+
+#[track_caller]
+pub fn assert_error(response: &Value, expected: &str) {
+    let message = response["error"]["message"].as_str().unwrap_or_default();
+    assert!(message.contains(expected), "{response}");
+}

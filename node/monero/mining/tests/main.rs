@@ -1,0 +1,13 @@
+//! The Monero mining server over real connections, with its ledger in memory and fake daemons.
+
+#![forbid(unsafe_code)]
+#![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
+
+mod blocks;
+mod fakes;
+mod feed;
+mod fuzz;
+mod harness;
+mod protocol;
+mod randomx;
+mod shares;

@@ -1,0 +1,137 @@
+//! Which shares are credited.
+
+use raftpool_ledger::testing::Fault;
+use raftpool_monero_mining::miner::{Miner, Solution};
+use raftpool_randomx::HashError;
+
+use crate::fakes::{BASE_REWARD, FakeHasher};
+use crate::harness::{MINER, Pool, assert_rejected, skip};
+
+#[tokio::test]
+async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
+    let pool = Pool::start().await;
+    let mut miner = pool.connect(4).await.unwrap();
+    let share = miner.find_share().await.unwrap();
+    miner.submit(&share).await.unwrap();
+    assert_eq!(pool.credited("rig"), 1);
+    for result in [share.result, None, Some([0; 32])] {
+        let again = Solution {
+            result,
+            ..share.clone()
+        };
+        assert_rejected(miner.submit(&again).await, "duplicate share");
+    }
+    let mut other = pool.connect(4).await.unwrap();
+    assert_rejected(other.submit(&share).await, "job not found");
+    let job_id = other.job().id.clone();
+    let copy = Solution { job_id, ..share };
+    assert_rejected(other.submit(&copy).await, "wrong result");
+    assert_eq!(pool.credited("rig"), 1);
+}
+
+#[tokio::test]
+async fn a_new_difficulty_comes_with_new_work_and_the_old_job_keeps_its_own() {
+    let pool = Pool::start_with(|config, _| config.starting_difficulty = 1).await;
+    let hasher = std::sync::Arc::new(FakeHasher::default());
+    let miner = Miner::connect(pool.address(), MINER, Some(hasher)).await;
+    let mut miner = miner.unwrap();
+    let (first, kept) = (miner.job().clone(), miner.find_share().await.unwrap());
+    let mut shares = Vec::new();
+    for _ in 0..40 {
+        shares.push(miner.find_share().await.unwrap());
+    }
+    for share in &shares {
+        if miner.job().id == first.id {
+            miner.submit(share).await.unwrap();
+        }
+    }
+    let second = miner.job().clone();
+    assert!(second.difficulty() > 1 && second.height == first.height);
+    assert_ne!(second.blob, first.blob);
+    miner.submit(&kept).await.unwrap();
+    assert_eq!(pool.last_share().difficulty, 1);
+}
+
+#[tokio::test]
+async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
+    let pool = Pool::start().await;
+    let mut miner = pool.connect(1_000_000_000).await.unwrap();
+    for (nonce, result, expected) in [
+        (1, Some([0xff; 32]), "low difficulty"),
+        (2, None, "low difficulty"),
+        (3, Some([0; 32]), "wrong result"),
+    ] {
+        let share = Solution {
+            job_id: miner.job().id.clone(),
+            nonce: [nonce; 4],
+            result,
+        };
+        assert_rejected(miner.submit(&share).await, expected);
+    }
+    assert_eq!(pool.credited("rig"), 0);
+}
+
+#[tokio::test]
+async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
+    let pool = Pool::start().await;
+    pool.grow(|chain| chain.next_seed = Some([9; 32])).await;
+    assert_eq!(pool.hasher.0.lock().next, Some([9; 32]));
+    let mut miner = pool.connect(4).await.unwrap();
+    let late = miner.find_share().await.unwrap();
+    let stale = miner.find_share().await.unwrap();
+    pool.grow(|chain| chain.seed = Some([9; 32])).await;
+    miner.submit(&late).await.unwrap();
+    assert_eq!(miner.job().seed, [9; 32]);
+    miner.mine_share().await.unwrap();
+    skip(4).await;
+    assert_rejected(miner.submit(&stale).await, "stale share");
+    assert_eq!(pool.credited("rig"), 2);
+}
+
+#[tokio::test]
+async fn a_failure_of_the_hasher_is_not_the_miners_fault() {
+    let pool = Pool::start_with(|config, _| config.bans.shares_min = 1).await;
+    let mut miner = pool.connect(4).await.unwrap();
+    let share = miner.find_share().await.unwrap();
+    for failures in [
+        vec![HashError::ChildFailed; 2],
+        vec![HashError::NotReady],
+        vec![HashError::UnknownSeed],
+        vec![HashError::InvalidBlob],
+    ] {
+        pool.hasher.0.lock().failures = failures.into();
+        assert_rejected(miner.submit(&share).await, "hasher is unavailable");
+    }
+    pool.hasher.0.lock().failures = [HashError::ChildFailed].into();
+    miner.submit(&share).await.unwrap();
+    assert_eq!(pool.credited("rig"), 1);
+}
+
+#[tokio::test]
+async fn without_a_quorum_no_share_is_accepted_and_jobs_go_on() {
+    let pool = Pool::start_with(|config, _| config.no_quorum_wait_ms = 100).await;
+    let mut miner = pool.connect(4).await.unwrap();
+    pool.memory.fail_next(10_000, Fault::NotAccepted);
+    assert_rejected(miner.mine_share().await, "quorum");
+    pool.grow(|_| {}).await;
+    assert_eq!(miner.next_job().await.unwrap().height, 2);
+    assert_eq!(pool.credited("rig"), 0);
+}
+
+#[tokio::test]
+async fn the_ledger_gets_the_reward_without_fees() {
+    let pool = Pool::start().await;
+    for (fees, is_restricted, expected) in [
+        (0, true, BASE_REWARD),
+        (5_000_000_000, false, BASE_REWARD),
+        (5_000_000_000, true, 600_000_000_000),
+    ] {
+        pool.grow(|chain| (chain.fees, chain.is_restricted) = (fees, is_restricted))
+            .await;
+        pool.connect(4).await.unwrap().mine_share().await.unwrap();
+        let share = pool.last_share();
+        assert_eq!(share.expected_reward_atomic, expected);
+        assert_eq!(share.network_difficulty, (1_u64 << 60).to_be_bytes());
+        assert_eq!(pool.feed.base_reward_atomic(), Some(expected));
+    }
+}

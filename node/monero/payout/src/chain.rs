@@ -1,0 +1,128 @@
+//! The rules of Monero for payouts, and its configured daemons.
+
+use std::sync::Arc;
+
+use raftpool_coin::payout::{
+    self, Answer, DaemonError, Input, OutputSource, PayoutChain, Slots, SyncStatus,
+};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::CoinParams;
+use raftpool_monero_chain::daemon::{KeyImageStatus, SendOutcome};
+use raftpool_monero_chain::daemon_set::Health;
+use raftpool_monero_chain::{Address, Daemon, KeyImage};
+
+use crate::daemon::MoneroDaemon;
+use crate::errors::daemon_error;
+use crate::pool::Pool;
+use crate::rules;
+
+/// 1 XMR. A full block has about 0.01 XMR of fees; above the limit, an operator can confirm the block.
+const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 1_000_000_000_000;
+
+pub(crate) struct MoneroChain(pub(crate) Arc<Pool>);
+
+impl MoneroChain {
+    fn adapt(&self, only: Option<Daemon>) -> Arc<dyn payout::Daemon> {
+        let pool = self.0.clone();
+        Arc::new(MoneroDaemon { pool, only })
+    }
+}
+
+impl PayoutChain for MoneroChain {
+    fn params(&self) -> CoinParams {
+        raftpool_monero_chain::coin().params
+    }
+
+    fn network(&self) -> String {
+        rules::network_name(self.0.network)
+    }
+
+    fn pool_address(&self) -> &str {
+        self.0.address.as_str()
+    }
+
+    fn is_pool(&self, address: &str) -> bool {
+        Address::parse(address, self.0.network).is_ok_and(|address| match self.0.view_key.get() {
+            Some(key) => key.owns(&address),
+            None => address.has_keys_of(&self.0.address),
+        })
+    }
+
+    fn unverified_fees_max_atomic(&self) -> u64 {
+        FEES_OF_ONE_DAEMON_MAX_ATOMIC
+    }
+
+    fn slots(&self) -> Slots<'_> {
+        Slots::Outputs(self)
+    }
+
+    fn daemons(&self) -> Arc<dyn payout::Daemon> {
+        self.adapt(None)
+    }
+
+    fn opinions(&self) -> Vec<Arc<dyn payout::Daemon>> {
+        let healthy = self.0.daemons.healthy().into_iter();
+        healthy
+            .map(|(daemon, _)| self.adapt(Some(daemon)))
+            .collect()
+    }
+
+    fn missing_opinions(&self) -> Vec<(String, String)> {
+        let members = self.0.daemons.statuses().into_iter();
+        members
+            .filter(|member| member.health != Health::Healthy)
+            .map(|it| (format!("{:?}", it.daemon), format!("it {}", it.health)))
+            .collect()
+    }
+
+    /// A daemon that is behind or has no peers is not healthy, and is not asked.
+    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
+        Box::pin(async move {
+            let info = self.adapt(None).info().await?;
+            Ok(SyncStatus {
+                our_topoheight: info.tip.topoheight,
+                best_topoheight: None,
+                lacks_peers: false,
+            })
+        })
+    }
+
+    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+        Box::pin(async move {
+            let outcome = self.0.daemons.send_raw_transaction(tx).await.outcome();
+            Ok(match outcome {
+                Ok(SendOutcome::Accepted) => (Answer::Taken, "accepted".to_owned()),
+                Ok(SendOutcome::AlreadyKnown) => (Answer::Taken, "already known".to_owned()),
+                Ok(SendOutcome::DoubleSpend) => (Answer::SlotContested, "double spend".to_owned()),
+                Ok(SendOutcome::Rejected(flags)) if flags.is_empty() => {
+                    (Answer::Refused, "rejected without a reason".to_owned())
+                }
+                Ok(SendOutcome::Rejected(flags)) => {
+                    (Answer::Refused, format!("rejected: {flags:?}"))
+                }
+                Err(error) if error.may_have_executed() => return Err(daemon_error(error)),
+                Err(error) => (Answer::TryLater, format!("try later: {error}")),
+            })
+        })
+    }
+
+    fn check_payee(&self, address: &str) -> Result<(), String> {
+        let parsed = Address::parse(address, self.0.network);
+        parsed.map(drop).map_err(|error| error.to_string())
+    }
+
+    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+        rules::fitting(payees, self.0.network)
+    }
+}
+
+impl OutputSource for MoneroChain {
+    fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
+        Box::pin(async move {
+            let query =
+                |daemon: Daemon| async move { daemon.is_key_image_spent(&[KeyImage(input)]).await };
+            let statuses = self.0.daemons.query(query).await.map_err(daemon_error)?;
+            Ok(statuses == [KeyImageStatus::SpentInChain])
+        })
+    }
+}

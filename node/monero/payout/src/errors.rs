@@ -1,0 +1,36 @@
+//! Why a call failed, and who can do something about it.
+
+use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
+use raftpool_monero_chain::{ChainError, Failure, TransportError, wallet::code};
+
+pub(crate) fn wallet_error(error: ChainError) -> WalletError {
+    let kind = match &error.failure {
+        Failure::Transport(TransportError::NotSent(_)) => WalletErrorKind::Unreachable,
+        Failure::Transport(TransportError::Denied) => WalletErrorKind::Denied(401),
+        Failure::Transport(TransportError::OutcomeUnknown(_)) => WalletErrorKind::TooSlow,
+        _ => match error.code() {
+            Some(code::WRONG_ADDRESS) => WalletErrorKind::Payee,
+            Some(code::TX_TOO_LARGE) => WalletErrorKind::TooSlow,
+            Some(code::NOT_OPEN | code::NO_DAEMON_CONNECTION) => WalletErrorKind::Unreachable,
+            _ => WalletErrorKind::Other,
+        },
+    };
+    let message = error.to_string();
+    WalletError { kind, message }
+}
+
+/// A failure that is neither a payee's fault nor a reason to make a payout smaller.
+pub(crate) fn unavailable(problem: impl ToString) -> WalletError {
+    WalletError {
+        kind: WalletErrorKind::Unreachable,
+        message: problem.to_string(),
+    }
+}
+
+/// A pruned Monero daemon still has everything that is asked of it, so no error counts as a rejection.
+pub(crate) fn daemon_error(problem: impl ToString) -> DaemonError {
+    DaemonError {
+        message: problem.to_string(),
+        is_rejection: false,
+    }
+}

@@ -1,0 +1,83 @@
+//! Monero for the payout service: the traits of [`raftpool_coin::payout`] over its daemons and wallets.
+//!
+//! A slot is a wallet output, and a block of the pool is one whose reward the pool's view key finds.
+//! A wallet, this node's or a peer's, only lists outputs and signs. The node that uses a transaction
+//! verifies it from its bytes.
+
+#![forbid(unsafe_code)]
+
+mod chain;
+mod daemon;
+mod errors;
+mod link;
+mod local;
+mod pool;
+mod rules;
+mod server;
+mod wallet;
+
+#[cfg(test)]
+mod tests;
+
+use std::sync::{Arc, OnceLock};
+
+use raftpool_coin::payout::{PayoutCoin, Wallet};
+use raftpool_ledger::Cluster;
+use raftpool_monero_chain::{Address, DaemonSet, Network};
+
+use crate::chain::MoneroChain;
+use crate::link::Link;
+use crate::pool::Pool;
+use crate::wallet::MoneroWallet;
+
+pub use link::WalletPeers;
+pub use local::LocalWallet;
+pub use raftpool_monero_chain::ViewKey;
+pub use rules::{BLOCK_STABILITY_BLOCKS, PAYOUT_STABILITY_BLOCKS};
+pub use server::WalletServer;
+
+/// What Monero payouts are made with.
+pub struct MoneroPayouts {
+    /// The daemons, which the caller keeps polling.
+    pub daemons: DaemonSet,
+    /// The network that all of it must be on.
+    pub network: Network,
+    /// The standard address that blocks pay to and payouts are made from.
+    pub pool_address: Address,
+    /// The coin's ledger.
+    pub cluster: Arc<dyn Cluster>,
+    /// This node's wallet of the pool, if it has one.
+    pub wallet: Option<LocalWallet>,
+    /// The other nodes, whose wallets sign while that one is missing or fails.
+    pub peers: Option<Arc<dyn WalletPeers>>,
+    /// The view key of the pool's address. Without it, blocks wait until a wallet has provided it.
+    pub view_key: Option<ViewKey>,
+}
+
+impl MoneroPayouts {
+    /// The coin as the payout service takes it.
+    pub fn into_coin(self) -> PayoutCoin {
+        let pool = Arc::new(Pool {
+            daemons: self.daemons,
+            network: self.network,
+            address: self.pool_address,
+            cluster: self.cluster,
+            wallet: self.wallet.map(Link::Local),
+            peers: self.peers,
+            view_key: self.view_key.map_or_else(OnceLock::new, OnceLock::from),
+        });
+        PayoutCoin {
+            chain: Arc::new(MoneroChain(pool.clone())),
+            wallet: pool.wallet.clone().map(|link| adapt(&pool, link)),
+            peer_wallets: Arc::new(move || {
+                let links = pool.peer_links().into_iter();
+                links.map(|link| adapt(&pool, link)).collect()
+            }),
+        }
+    }
+}
+
+fn adapt(pool: &Arc<Pool>, link: Link) -> Arc<dyn Wallet> {
+    let pool = pool.clone();
+    Arc::new(MoneroWallet { pool, link })
+}

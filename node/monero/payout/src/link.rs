@@ -1,0 +1,167 @@
+//! The calls to a wallet, and their way to this node's wallet or a peer's. Between nodes they are JSON.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::view::Payout;
+use raftpool_monero_chain::wallet::Payee;
+use raftpool_monero_chain::{Address, Hash, KeyImage, Network};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::Value;
+
+use crate::LocalWallet;
+use crate::errors::unavailable;
+
+/// For a call that builds nothing.
+pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(10);
+const BUILD_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The transport to the [`WalletServer`](crate::WalletServer) of each other node.
+pub trait WalletPeers: Send + Sync + 'static {
+    /// The IDs of all other members as of now.
+    fn other_members(&self) -> Vec<u64>;
+
+    /// Sends a request and waits for the response, no longer than `timeout`.
+    fn ask(
+        &self,
+        node_id: u64,
+        request: Vec<u8>,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Vec<u8>, String>>;
+}
+
+/// A call, with the type of its result.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Call {
+    /// `String`.
+    Address,
+    /// `String`.
+    ViewKey,
+    /// `bool`: whether it could scan its daemon's new blocks.
+    Refresh,
+    /// `u64`.
+    Height,
+    /// `Vec<Output>`: the unspent ones, including locked and frozen ones.
+    Outputs,
+    /// `Vec<Transfer>`: the outgoing ones from this height on.
+    Spends(u64),
+    /// `()`.
+    Thaw,
+    /// [`Built`].
+    Build(Order),
+}
+
+/// The part of a payout that decides what is signed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Order {
+    pub(crate) payout_id: u64,
+    pub(crate) transfers: Vec<(String, u64)>,
+    /// The first is the anchor.
+    pub(crate) inputs: Vec<KeyImage>,
+    pub(crate) fee_budget_atomic: u64,
+}
+
+impl Order {
+    pub(crate) fn of(payout: &Payout) -> Self {
+        let payees = payout.payees.iter();
+        Self {
+            payout_id: payout.id,
+            transfers: payees
+                .map(|payee| (payee.address.clone(), payee.transfer_atomic))
+                .collect(),
+            inputs: payout.inputs.iter().copied().map(KeyImage).collect(),
+            fee_budget_atomic: payout.fee_budget_atomic(),
+        }
+    }
+
+    pub(crate) fn payees(&self, network: Network) -> Result<Vec<Payee>, WalletError> {
+        let payee = |(text, amount_atomic): &(String, u64)| match Address::parse(text, network) {
+            Ok(address) => Ok(Payee {
+                address,
+                amount_atomic: *amount_atomic,
+            }),
+            Err(error) => Err(WalletError {
+                kind: WalletErrorKind::Payee,
+                message: format!("{text}: {error}"),
+            }),
+        };
+        self.transfers.iter().map(payee).collect()
+    }
+}
+
+/// A signed transaction that has not been verified. `blob` and `key` are hexadecimal.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Built {
+    pub(crate) id: Hash,
+    pub(crate) blob: String,
+    pub(crate) key: String,
+    pub(crate) height: u64,
+}
+
+/// What a peer's wallet made of a call.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Response {
+    Done(Value),
+    Failed {
+        #[serde(with = "Kind")]
+        kind: WalletErrorKind,
+        message: String,
+    },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "WalletErrorKind")]
+enum Kind {
+    Payee,
+    TooSlow,
+    Unreachable,
+    Denied(u16),
+    Other,
+}
+
+/// The way to one wallet.
+#[derive(Clone)]
+pub(crate) enum Link {
+    Local(LocalWallet),
+    Peer(u64, Arc<dyn WalletPeers>),
+}
+
+impl Link {
+    pub(crate) fn name(&self) -> String {
+        match self {
+            Self::Local(wallet) => wallet.name(),
+            Self::Peer(node_id, _) => format!("the wallet of node {node_id}"),
+        }
+    }
+
+    pub(crate) async fn call<T: DeserializeOwned>(&self, call: Call) -> Result<T, WalletError> {
+        let result = match self {
+            Self::Local(wallet) => wallet.execute(call).await?,
+            Self::Peer(node_id, peers) => {
+                let timeout = match call {
+                    Call::Build(_) => BUILD_TIMEOUT,
+                    _ => READ_TIMEOUT,
+                };
+                let request = serde_json::to_vec(&call).map_err(unavailable)?;
+                let response = peers.ask(*node_id, request, timeout).await;
+                let response =
+                    response.map_err(|error| unavailable(format!("{}: {error}", self.name())))?;
+                match serde_json::from_slice(&response).map_err(|_| self.undecodable())? {
+                    Response::Done(result) => result,
+                    Response::Failed { kind, message } => {
+                        let message = format!("{}: {message}", self.name());
+                        return Err(WalletError { kind, message });
+                    }
+                }
+            }
+        };
+        serde_json::from_value(result).map_err(|_| self.undecodable())
+    }
+
+    /// Without the decoder's message, which could quote a key.
+    fn undecodable(&self) -> WalletError {
+        WalletError::other(format!("cannot decode the response of {}", self.name()))
+    }
+}

@@ -1,0 +1,144 @@
+//! This node's wallet, which is made to spend a payout's inputs by freezing all other outputs.
+//!
+//! Nothing relies on these flags: they are set anew before each build, and balances count frozen outputs.
+//! So a wallet that dies or hangs in a build leaves nothing behind that matters.
+
+use std::sync::Arc;
+
+use raftpool_coin::payout::WalletError;
+use raftpool_monero_chain::wallet::{
+    Output, Payee, Priority, SignedTransaction, TransferKind, code,
+};
+use raftpool_monero_chain::{ChainError, Wallet};
+use serde_json::{Value, json};
+use tokio::sync::Mutex;
+
+use crate::errors::wallet_error;
+use crate::link::{Built, Call, Order};
+use crate::rules::own_transfer_atomic;
+
+/// A wallet of the pool that only this process uses. Clones share the lock that serializes builds.
+#[derive(Debug, Clone)]
+pub struct LocalWallet {
+    client: Wallet,
+    flags: Arc<Mutex<()>>,
+}
+
+impl LocalWallet {
+    /// Call it once for each wallet.
+    pub fn new(client: Wallet) -> Self {
+        let flags = Arc::default();
+        Self { client, flags }
+    }
+
+    pub(crate) fn name(&self) -> String {
+        format!("wallet {}", self.client.name())
+    }
+
+    pub(crate) async fn execute(&self, call: Call) -> Result<Value, WalletError> {
+        let client = &self.client;
+        let result = match call {
+            Call::Address => client.address().await.map(|it| json!(it.as_str())),
+            Call::ViewKey => client.view_key().await.map(|key| json!(key)),
+            Call::Height => client.tip_height().await.map(|height| json!(height)),
+            Call::Outputs => client.unspent_outputs().await.map(|all| json!(all)),
+            Call::Refresh => match client.refresh().await {
+                // Several codes mean that the daemon is unreachable.
+                Err(error) if error.code().is_some_and(|it| it != code::NOT_OPEN) => {
+                    Ok(json!(false))
+                }
+                result => result.map(|()| json!(true)),
+            },
+            Call::Spends(from) => client.transfers(from..=u64::MAX).await.map(|mut all| {
+                all.retain(|transfer| transfer.kind == TransferKind::Out);
+                json!(all)
+            }),
+            Call::Thaw => return self.exclusively(None).await,
+            Call::Build(order) => return self.exclusively(Some(order)).await,
+        };
+        result.map_err(wallet_error)
+    }
+
+    /// Builds the order, if any, and thaws. A task does it, so that it finishes when the caller gives up.
+    async fn exclusively(&self, order: Option<Order>) -> Result<Value, WalletError> {
+        let (lock, client) = (self.flags.clone().lock_owned().await, self.client.clone());
+        let task = tokio::spawn(async move {
+            let _lock = lock;
+            let Some(order) = order else {
+                let thawed = thaw(&client).await;
+                return thawed.map(|()| Value::Null).map_err(wallet_error);
+            };
+            let built = build(&client, &order).await;
+            if let Err(error) = thaw(&client).await {
+                tracing::warn!(%error, "cannot thaw the wallet's outputs; the next payout will");
+            }
+            built.map(|built| json!(built))
+        });
+        let result = task.await;
+        result.map_err(|error| WalletError::other(error.to_string()))?
+    }
+}
+
+async fn thaw(client: &Wallet) -> Result<(), ChainError> {
+    for output in client.unspent_outputs().await? {
+        if output.is_frozen {
+            client.thaw(output.key_image).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
+    let payees = order.payees(client.network())?;
+    let outputs = client.unspent_outputs().await.map_err(wallet_error)?;
+    for input in &order.inputs {
+        let is_usable = |output: &Output| output.key_image == *input && output.is_unlocked;
+        if !outputs.iter().any(is_usable) {
+            return Err(WalletError::other(format!(
+                "the wallet has no spendable output with the key image {input}"
+            )));
+        }
+    }
+    let signed = sign(client, order, &payees, &outputs).await;
+    let transaction = signed.map_err(wallet_error)?;
+    Ok(Built {
+        id: transaction.id,
+        blob: hex::encode(transaction.blob),
+        key: hex::encode(transaction.key),
+        height: client.tip_height().await.map_err(wallet_error)?,
+    })
+}
+
+async fn sign(
+    client: &Wallet,
+    order: &Order,
+    payees: &[Payee],
+    outputs: &[Output],
+) -> Result<SignedTransaction, ChainError> {
+    for output in outputs {
+        match (order.inputs.contains(&output.key_image), output.is_frozen) {
+            (true, true) => client.thaw(output.key_image).await?,
+            (false, false) => client.freeze(output.key_image).await?,
+            _ => {}
+        }
+    }
+    let Some(amount_atomic) = own_transfer_atomic(order, outputs) else {
+        return client.build_transaction(payees, Priority::Low).await;
+    };
+    let mut all = payees.to_vec();
+    all.push(Payee {
+        address: client.address().await?,
+        amount_atomic,
+    });
+    let larger = match client.build_transaction(&all, Priority::Low).await {
+        Ok(built) if built.fee_atomic <= order.fee_budget_atomic => return Ok(built),
+        Err(error) if error.code().is_none() => return Err(error),
+        larger => larger,
+    };
+    // The additional output was too expensive. If the anchor needs it, the payout is planned anew.
+    let plain = client.build_transaction(payees, Priority::Low).await?;
+    match order.inputs.first() {
+        Some(anchor) if !plain.key_images.contains(anchor) => larger,
+        _ => Ok(plain),
+    }
+}

@@ -1,0 +1,128 @@
+//! A ledger with Monero, and a clock that only the test moves.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use raftpool_ledger::cluster::{Leadership, read};
+use raftpool_ledger::coin::CoinCluster;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Scheme, Settings, Share};
+use raftpool_ledger::testing::{
+    MemoryCluster, change_settings, finalize_version, record_block, sample_settings, sample_share,
+    settle_block,
+};
+use raftpool_ledger::view::{LedgerView, Payout};
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
+use raftpool_monero_chain::{Address, PAYEES_MAX, coin};
+
+use super::XMR;
+
+const INTERVAL_MS: u64 = 60_000;
+
+pub(super) struct Ledger {
+    memory: Arc<MemoryCluster>,
+    now_ms: AtomicU64,
+    credits: AtomicU64,
+}
+
+impl Clock for Ledger {
+    fn now_ms(&self) -> u64 {
+        self.now_ms.load(Relaxed)
+    }
+}
+
+impl Ledger {
+    pub(super) fn new(pool_address: &Address) -> Arc<Self> {
+        let ledger = Self {
+            memory: Arc::default(),
+            now_ms: AtomicU64::new(1_700_000_000_000),
+            credits: AtomicU64::new(0),
+        };
+        let settings = Settings {
+            pool_address: pool_address.to_string(),
+            solo_fee_bps: 0,
+            payout_threshold_atomic: XMR / 10,
+            payout_interval_ms: INTERVAL_MS,
+            payout_payees_max: PAYEES_MAX,
+            ..sample_settings()
+        };
+        let add = AddCoin {
+            coin: Some(coin().to_definition()),
+            settings: Some(settings.into()),
+            reason: "test".into(),
+        };
+        for body in [
+            finalize_version(1),
+            change_settings(sample_settings()),
+            Body::AddCoin(add),
+        ] {
+            let command = compose("test", ledger.now_ms(), body);
+            let committed = ledger.memory.propose_now(command).unwrap();
+            assert_eq!(committed.outcome, Outcome::Done);
+        }
+        Arc::new(ledger)
+    }
+
+    pub(super) fn cluster(&self) -> Arc<dyn Cluster> {
+        CoinCluster::of(self.memory.clone(), coin().params.id)
+    }
+
+    pub(super) fn done(&self, body: Body) {
+        let command = Command {
+            coin: coin().params.id.field(),
+            ..compose("test", self.now_ms(), body)
+        };
+        let committed = self.memory.propose_now(command).unwrap();
+        assert_eq!(committed.outcome, Outcome::Done);
+    }
+
+    pub(super) fn view<T: Send>(
+        &self,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    ) -> T {
+        read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
+    }
+
+    pub(super) fn open(&self) -> Vec<Payout> {
+        self.view(|view| view.open_payouts())
+    }
+
+    /// Records a block that a solo miner has found.
+    pub(super) fn record(&self, hash: [u8; 32], height: u64, miner: &Address) {
+        let share = Share {
+            scheme: Scheme::Solo.into(),
+            height,
+            ..sample_share(miner.as_str(), 1_000, 10)
+        };
+        self.done(record_block(hash, height, share));
+    }
+
+    /// Adds to a balance by a block that is settled at once, and is on no chain.
+    pub(super) fn credit(&self, miner: &Address, amount_atomic: u64) {
+        let mut hash = [0xff; 32];
+        hash[..8].copy_from_slice(&self.credits.fetch_add(1, Relaxed).to_be_bytes());
+        self.record(hash, 1, miner);
+        self.done(settle_block(hash, amount_atomic, 1));
+    }
+
+    pub(super) fn pause(&self, paused: bool) {
+        self.done(Body::PausePayouts(PausePayouts {
+            paused,
+            reason: "test".into(),
+            ..PausePayouts::default()
+        }));
+    }
+
+    pub(super) fn begin_next_round(&self) {
+        self.now_ms.fetch_add(INTERVAL_MS, Relaxed);
+    }
+
+    /// Node 1 leads in a new term, which is returned.
+    pub(super) fn elect(&self) -> u64 {
+        let leadership = self.memory.leadership();
+        let term = leadership.term + 1;
+        self.memory
+            .set_leadership(Leadership { term, ..leadership });
+        term
+    }
+}

@@ -1,0 +1,139 @@
+//! What a lent wallet refuses, and what the borrower refuses to take from it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_coin::payout::WalletErrorKind;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
+use raftpool_monero_chain::regtest::address;
+use raftpool_monero_chain::transport::Bytes;
+use raftpool_monero_chain::{
+    Address, DaemonSet, KeyImage, Network, Transport, TransportError, ViewKey, Wallet,
+};
+use serde_json::{Value, json};
+
+use super::XMR;
+use super::ledger::Ledger;
+use crate::link::{Call, Link, Order, Response};
+use crate::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
+
+/// Node 2's server, as the node with this ID reaches it.
+pub(super) struct Lender(pub(super) u64, pub(super) WalletServer);
+
+impl WalletPeers for Lender {
+    fn other_members(&self) -> Vec<u64> {
+        vec![2]
+    }
+
+    fn ask(&self, _: u64, request: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        Box::pin(async move { self.1.respond(self.0, &request).await })
+    }
+}
+
+/// A wallet whose error shows that a call has reached it.
+struct Denying;
+
+impl Transport for Denying {
+    fn name(&self) -> &str {
+        "denying"
+    }
+
+    fn post<'a>(&'a self, _: &'a str, _: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        Box::pin(async { Err(TransportError::Denied) })
+    }
+}
+
+/// A peer with one response to everything.
+struct Fixed(Value);
+
+impl WalletPeers for Fixed {
+    fn other_members(&self) -> Vec<u64> {
+        vec![2]
+    }
+
+    fn ask(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        let response = serde_json::to_vec(&Response::Done(self.0.clone())).unwrap();
+        Box::pin(async move { Ok(response) })
+    }
+}
+
+fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
+    let ledger = Ledger::new(pool);
+    ledger.credit(payee, 2 * XMR);
+    ledger.done(Body::ReservePayout(ReservePayout {
+        payout_id: 1,
+        nonce: 1,
+        term: 1,
+        payees: vec![Payee {
+            address: payee.to_string(),
+            debit_atomic: XMR + XMR / 100,
+            transfer_atomic: XMR,
+        }],
+        inputs: vec![vec![1; 32]],
+        ..ReservePayout::default()
+    }));
+    ledger
+}
+
+#[tokio::test]
+async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
+    let ledger = with_payout(&address(0), &address(1));
+    let reaches_wallet = async |from_node: u64, order: &Order| {
+        let wallet = LocalWallet::new(Wallet::new(Arc::new(Denying), Network::Regtest));
+        let server = WalletServer::new(wallet, ledger.cluster());
+        let link = Link::Peer(2, Arc::new(Lender(from_node, server)));
+        let result = link.call::<Value>(Call::Build(order.clone())).await;
+        result.unwrap_err().kind == WalletErrorKind::Denied(401)
+    };
+    let right = Order::of(&ledger.open()[0]);
+    assert!(reaches_wallet(1, &right).await);
+    assert!(!reaches_wallet(3, &right).await);
+    let mut wrong = vec![right.clone(); 5];
+    wrong[0].payout_id = 2;
+    wrong[1].transfers[0].0 = address(2).to_string();
+    wrong[2].transfers[0].1 += 1;
+    wrong[3].inputs = vec![KeyImage([2; 32])];
+    wrong[4].fee_budget_atomic += 1;
+    for order in &wrong {
+        assert!(!reaches_wallet(1, order).await, "{order:?}");
+    }
+    ledger.pause(true);
+    assert!(!reaches_wallet(1, &right).await);
+}
+
+#[tokio::test]
+async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
+    let data = include_str!("../../../chain/testdata/payments.json");
+    let data: Value = serde_json::from_str(data).unwrap();
+    let parse = |text: &Value| Address::parse(text.as_str().unwrap(), Network::Regtest).unwrap();
+    let (pool, built) = (parse(&data["pool"]), &data["built"]);
+    let ledger = with_payout(&pool, &parse(&built[3]["payees"][0][0]));
+    let view_key = ViewKey::parse(data["view_key"].as_str().unwrap(), &pool).unwrap();
+    // The right one, another ID, another payee, and an additional payee.
+    for (index, id, is_accepted) in [
+        (3_usize, 3_usize, true),
+        (3, 1, false),
+        (1, 1, false),
+        (2, 2, false),
+    ] {
+        let (id, blob, key) = (
+            &built[id]["id"],
+            &built[index]["blob"],
+            &built[index]["key"],
+        );
+        let response = json!({"id": id, "blob": blob, "key": key, "height": 80});
+        let payouts = MoneroPayouts {
+            daemons: DaemonSet::new(Network::Regtest, Vec::new()),
+            network: Network::Regtest,
+            pool_address: pool.clone(),
+            cluster: ledger.cluster(),
+            wallet: None,
+            peers: Some(Arc::new(Fixed(response))),
+            view_key: Some(view_key.clone()),
+        };
+        let wallet = (payouts.into_coin().peer_wallets)().remove(0);
+        let result = wallet.build(&ledger.open()[0], 0).await;
+        assert_eq!(result.is_ok(), is_accepted, "{index}: {:?}", result.err());
+    }
+}

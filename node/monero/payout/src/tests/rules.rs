@@ -1,0 +1,81 @@
+//! The shape of transactions.
+
+use std::collections::BTreeSet;
+
+use raftpool_coin::payout::{InputRequest, Selection};
+use raftpool_monero_chain::regtest::{address, integrated_address};
+use raftpool_monero_chain::wallet::Output;
+use raftpool_monero_chain::{Hash, KeyImage, Network};
+
+use crate::link::Order;
+use crate::rules::{fitting, own_transfer_atomic, select, weight_min};
+
+pub(super) fn output(number: u64, amount_atomic: u64, height: u64) -> Output {
+    let mut id = [0; 32];
+    id[..8].copy_from_slice(&number.to_be_bytes());
+    Output {
+        key_image: KeyImage(id),
+        amount_atomic,
+        tx_hash: Hash(id),
+        height,
+        is_unlocked: true,
+        is_frozen: false,
+    }
+}
+
+#[test]
+fn an_integrated_address_is_paid_alone_and_one_output_stays_free() {
+    let plain = (address(1).to_string(), 1);
+    let alone = (integrated_address(&address(1), 1).to_string(), 1);
+    let fit = |payees: &[&(String, u64)]| {
+        let payees: Vec<_> = payees.iter().copied().cloned().collect();
+        fitting(&payees, Network::Regtest)
+    };
+    assert_eq!(fit(&[&plain; 15]), 14);
+    assert_eq!(fit(&[&alone, &plain]), 1);
+    assert_eq!(fit(&[&plain, &plain, &alone, &plain]), 2);
+}
+
+#[test]
+fn only_stable_outputs_are_chosen_whether_frozen_or_not() {
+    let mut outputs = [output(1, 10, 80), output(2, 90, 81), output(3, 90, 50)];
+    (outputs[0].is_frozen, outputs[2].is_unlocked) = (true, false);
+    let taken = BTreeSet::new();
+    let request = InputRequest {
+        amount_atomic: 11,
+        anchor: None,
+        taken: &taken,
+    };
+    let spendable_atomic = 10;
+    let short = Selection::Short { spendable_atomic };
+    assert_eq!(select(request, &outputs, 100), short);
+}
+
+#[test]
+fn the_pool_pays_itself_to_force_the_anchor_or_to_split_its_change() {
+    let own = |amounts: &[u64], inputs: usize| {
+        let numbered = (0..).zip(amounts);
+        let outputs: Vec<_> = numbered.map(|(n, amount)| output(n, *amount, 1)).collect();
+        let order = Order {
+            payout_id: 1,
+            transfers: vec![("miner".to_owned(), 100)],
+            inputs: outputs[..inputs].iter().map(|it| it.key_image).collect(),
+            fee_budget_atomic: 2,
+        };
+        own_transfer_atomic(&order, &outputs)
+    };
+    // Without the anchor, 1,000 would not cover 100 and 928.
+    assert_eq!(own(&[60, 1_000], 2), Some(928));
+    assert_eq!(own(&[60, 60], 2), None);
+    assert_eq!(own(&[1_000], 1), Some(449));
+    assert_eq!(own(&[1_000; 17], 1), None);
+    assert_eq!(own(&[200], 1), None);
+}
+
+#[test]
+fn the_estimate_is_just_below_the_weights_of_the_real_wallet() {
+    for (payees, real) in [(1, 1_507), (2, 2_095), (3, 2_301)] {
+        let estimate = weight_min(1, payees);
+        assert!((real * 9 / 10..=real).contains(&estimate), "{estimate}");
+    }
+}

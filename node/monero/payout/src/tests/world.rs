@@ -1,0 +1,285 @@
+//! The real daemon, a wallet for the pool and one for all payees, and a service that is replaced when it
+//! dies. Leaders of odd terms have no wallet, and borrow it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::panic::resume_unwind;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use parking_lot::Mutex;
+use raftpool_ledger::view::PayoutStatus;
+use raftpool_monero_chain::daemon::TransactionStatus;
+use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
+use raftpool_monero_chain::transport::{BoxFuture, Bytes};
+use raftpool_monero_chain::{
+    Address, DaemonSet, Hash, HttpTransport, Network, Transport, TransportError, Wallet,
+};
+use raftpool_payout::{PayoutConfig, PayoutParts, PayoutPoint, PayoutService, StepHook};
+use tempfile::TempDir;
+use tokio::time::{Instant, sleep};
+
+use super::ledger::Ledger;
+use super::lending::Lender;
+use crate::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
+
+const PATIENCE: Duration = Duration::from_secs(90);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The way to the pool's wallet. While it is armed, it holds back the call that builds.
+struct Trap {
+    inner: HttpTransport,
+    is_armed: AtomicBool,
+    has_caught: AtomicBool,
+}
+
+impl Transport for Trap {
+    fn name(&self) -> &str {
+        self.inner.name()
+    }
+
+    fn post<'a>(
+        &'a self,
+        path: &'a str,
+        body: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        Box::pin(async move {
+            let builds = String::from_utf8_lossy(&body).contains("do_not_relay");
+            while builds && self.is_armed.load(SeqCst) {
+                self.has_caught.store(true, SeqCst);
+                sleep(POLL_INTERVAL).await;
+            }
+            self.inner.post(path, body).await
+        })
+    }
+}
+
+pub(super) struct World {
+    service: Option<PayoutService>,
+    pub(super) chain: RegtestDaemon,
+    pub(super) pool: RegtestWallet,
+    pub(super) payees: RegtestWallet,
+    pub(super) ledger: Arc<Ledger>,
+    /// The next leader to meet one of these points dies there, and removes it.
+    pub(super) kills: Arc<Mutex<BTreeSet<PayoutPoint>>>,
+    daemons: DaemonSet,
+    wallet: LocalWallet,
+    trap: Arc<Trap>,
+    started: Instant,
+    _directory: TempDir,
+}
+
+impl World {
+    /// The chain has one block of someone else. The service starts with the first wait.
+    pub(super) async fn start() -> Result<Self> {
+        let (started, directory) = (Instant::now(), tempfile::tempdir()?);
+        let chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;
+        let [pool, payees] = ["pool", "payees"].map(|name| directory.path().join(name));
+        let other = regtest::address(0);
+        let (pool, payees, _) = tokio::try_join!(
+            RegtestWallet::start(&pool, &chain),
+            RegtestWallet::start(&payees, &chain),
+            chain.generate(1, &other),
+        )?;
+        let daemons = DaemonSet::new(Network::Regtest, vec![chain.client().clone()]);
+        daemons.poll().await;
+        let trap = Arc::new(Trap {
+            inner: HttpTransport::new(&pool.url(), Some(pool.login().clone()), PATIENCE)?,
+            is_armed: AtomicBool::new(false),
+            has_caught: AtomicBool::new(false),
+        });
+        Ok(Self {
+            service: None,
+            ledger: Ledger::new(pool.address()),
+            chain,
+            pool,
+            payees,
+            kills: Arc::default(),
+            daemons,
+            wallet: LocalWallet::new(Wallet::new(trap.clone(), Network::Regtest)),
+            trap,
+            started,
+            _directory: directory,
+        })
+    }
+
+    fn note(&self, text: &str) {
+        println!("{:>4} s: {text}", self.started.elapsed().as_secs());
+    }
+
+    /// Mines blocks for someone else.
+    pub(super) async fn mine(&self, blocks: u64) -> Result<()> {
+        self.note(&format!("mining {blocks} blocks"));
+        self.chain.generate(blocks, &regtest::address(0)).await?;
+        Ok(())
+    }
+
+    /// Mines a block for `to`, and records it as found by `miner`.
+    pub(super) async fn find_block(&self, to: &Address, miner: &Address) -> Result<[u8; 32]> {
+        self.chain.generate(1, to).await?;
+        let tip = self.chain.client().tip().await?;
+        self.ledger.record(tip.hash.0, tip.height, miner);
+        Ok(tip.hash.0)
+    }
+
+    pub(super) fn service(&self) -> &PayoutService {
+        self.service.as_ref().unwrap()
+    }
+
+    pub(super) async fn stop_leader(&mut self) {
+        if let Some(service) = self.service.take() {
+            service.shutdown().await;
+        }
+    }
+
+    fn start_leader(&mut self) -> Result<()> {
+        let term = self.ledger.elect();
+        self.note(&format!("term {term} begins"));
+        let server = WalletServer::new(self.wallet.clone(), self.ledger.cluster());
+        let lender: Arc<dyn WalletPeers> = Arc::new(Lender(1, server));
+        let borrows = term % 2 == 1;
+        let payouts = MoneroPayouts {
+            daemons: self.daemons.clone(),
+            network: Network::Regtest,
+            pool_address: self.pool.address().clone(),
+            cluster: self.ledger.cluster(),
+            wallet: (!borrows).then(|| self.wallet.clone()),
+            peers: borrows.then_some(lender),
+            view_key: None,
+        };
+        let kills = self.kills.clone();
+        let hook: StepHook = Arc::new(move |point| {
+            if kills.lock().remove(&point) {
+                println!("the leader dies at {point}");
+                resume_unwind(Box::new(()));
+            }
+        });
+        let short = Duration::from_millis(300);
+        let config = PayoutConfig {
+            step_interval: short,
+            poke_gap: short,
+            resend_interval: short,
+            retry_interval: short,
+            sighting_gap: short,
+            orphan_margin_heights: 2,
+            sample_blocks: 10,
+            standstill_max: Duration::from_secs(600),
+            wallet_patience: Duration::from_secs(30),
+            ..PayoutConfig::default()
+        };
+        let parts = PayoutParts {
+            cluster: self.ledger.cluster(),
+            clock: self.ledger.clone(),
+            coin: payouts.into_coin(),
+            registry: prometheus::Registry::new(),
+            step_hook: Some(hook),
+        };
+        self.service = Some(PayoutService::start(config, parts)?);
+        Ok(())
+    }
+
+    /// Keeps a leader running until the condition holds.
+    pub(super) async fn wait(
+        &mut self,
+        what: &str,
+        is_done: impl AsyncFn(&Self) -> Result<bool>,
+    ) -> Result<()> {
+        self.note(&format!("waiting for {what}"));
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            if !self.service.as_ref().is_some_and(|it| it.status().running) {
+                self.stop_leader().await;
+                self.start_leader()?;
+            }
+            if is_done(self).await? {
+                return Ok(());
+            }
+            if Instant::now() > deadline {
+                bail!("timed out waiting for {what}\n{}", self.report().await?);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn report(&self) -> Result<String> {
+        let height = self.chain.client().tip().await?.height;
+        let mut text = format!("height {height}\n{:#?}\n", self.service().status());
+        for payout in self.ledger.view(|view| view.payouts(None, 20)) {
+            let ids = Vec::from_iter(payout.variants.iter().map(|it| Hash(it.tx_hash)));
+            let found = self.chain.client().transactions(&ids).await?;
+            let (id, payees, status) = (payout.id, payout.payees.len(), payout.status);
+            text += &format!("payout {id} to {payees} payees: {status:?}, variants {found:?}\n");
+        }
+        // The status shows only the oldest open payout, and this shows why no other one is opened.
+        let next = self.service().queries().simulate().await;
+        Ok(format!(
+            "{text}next: {next:?}\nkills: {:?}",
+            self.kills.lock()
+        ))
+    }
+
+    /// Waits until nobody is payable, and the next block would hold a variant of each open payout.
+    pub(super) async fn wait_until_sent(&mut self) -> Result<()> {
+        let is_sent = async |world: &Self| -> Result<bool> {
+            let ledger = &world.ledger;
+            let (payable, open) =
+                ledger.view(|view| Ok((view.payable(super::XMR / 10, 99)?, view.open_payouts()?)));
+            let own = regtest::integrated_address(world.pool.address(), 1).to_string();
+            let mut is_sent = payable.iter().all(|(address, _)| *address == own);
+            for payout in open {
+                let ids = Vec::from_iter(payout.variants.iter().map(|it| Hash(it.tx_hash)));
+                let found = world.chain.client().transactions(&ids).await?;
+                is_sent &= found.iter().any(|status| {
+                    matches!(
+                        status,
+                        TransactionStatus::InPool { is_relayed: true }
+                            | TransactionStatus::InBlock { .. }
+                    )
+                });
+            }
+            Ok(is_sent)
+        };
+        self.wait("all payouts to be relayed", is_sent).await
+    }
+
+    /// Starts payouts, and kills the wallet when the next build has frozen its outputs and stored that.
+    pub(super) async fn kill_wallet_in_next_build(&mut self) -> Result<()> {
+        self.trap.is_armed.store(true, SeqCst);
+        self.ledger.pause(false);
+        let is_caught = async |world: &Self| Ok(world.trap.has_caught.load(SeqCst));
+        self.wait("a build", is_caught).await?;
+        assert!(self.has_frozen_outputs().await?);
+        self.pool.client().store().await?;
+        self.pool.kill();
+        self.trap.is_armed.store(false, SeqCst);
+        self.note("restarting the wallet");
+        Ok(self.pool.restart().await?)
+    }
+
+    async fn has_frozen_outputs(&self) -> Result<bool> {
+        let outputs = self.pool.client().unspent_outputs().await?;
+        Ok(outputs.iter().any(|output| output.is_frozen))
+    }
+
+    /// The oracle: each address has received exactly what the ledger says, in one transaction per payout.
+    pub(super) async fn check_paid_once(&mut self, addresses: usize) -> Result<()> {
+        let is_final = async |world: &Self| Ok(world.ledger.open().is_empty());
+        self.wait("all payouts to be confirmed", is_final).await?;
+        let miners = self.ledger.view(|view| view.miners(None, usize::MAX));
+        let paid = miners.into_iter().filter(|miner| miner.paid_atomic > 0);
+        let paid: BTreeMap<_, _> = paid.map(|it| (it.address, it.paid_atomic)).collect();
+        assert_eq!(self.payees.received().await?, paid);
+        assert_eq!(paid.len(), addresses);
+        assert!(self.ledger.view(|view| view.verify()).is_empty());
+        let payouts = self.ledger.view(|view| view.payouts(None, 99));
+        let confirmed = payouts
+            .iter()
+            .filter(|it| matches!(it.status, PayoutStatus::Confirmed { .. }));
+        self.pool.client().refresh().await?;
+        let wallet = self.wallet.execute(crate::link::Call::Spends(0)).await?;
+        assert_eq!(wallet.as_array().map(Vec::len), Some(confirmed.count()));
+        assert!(!self.has_frozen_outputs().await?);
+        Ok(())
+    }
+}

@@ -1,0 +1,187 @@
+//! Decides which dataset to build or release, from the mode and the available memory.
+//!
+//! If two datasets fit, the next seed's is built in advance. If only one fits, it stays with the
+//! current seed until the seed changes, and the hasher then uses light mode while it rebuilds.
+
+use std::time::Duration;
+
+use crate::Mode;
+use crate::engine::Pages;
+use crate::memory::{CACHE_BYTES, DATASET_BYTES, MIB, Memory};
+use crate::seeds::Role;
+
+/// Memory that a new dataset must leave for the node and other processes.
+const HEADROOM_BYTES: u64 = 512 * MIB;
+/// Below this, a dataset is released. It is less than the headroom, so none is rebuilt at once.
+const PRESSURE_BYTES: u64 = 256 * MIB;
+/// One for each role.
+const CACHES_MAX: u64 = 3;
+/// How long the previous seed keeps its dataset, as daemons may briefly disagree on the seed.
+const PREVIOUS_DATASET_LIFETIME: Duration = Duration::from_secs(60);
+
+/// The state of one seed.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Slot {
+    pub(super) role: Role,
+    pub(super) time_in_role: Duration,
+    pub(super) has_cache: bool,
+    pub(super) dataset: Option<Pages>,
+}
+
+/// An action on the dataset of the slot with this index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Build(usize, Pages),
+    Release(usize),
+}
+
+/// `slots` are in order of priority.
+pub(super) fn next_step(
+    mode: Mode,
+    slots: &[Slot],
+    memory: Memory,
+    can_build: bool,
+) -> Option<Step> {
+    let is_low = memory
+        .available_bytes
+        .is_some_and(|bytes| bytes < PRESSURE_BYTES);
+    let surplus = slots.iter().rposition(|slot| {
+        let is_expired =
+            slot.role == Role::Previous && slot.time_in_role >= PREVIOUS_DATASET_LIFETIME;
+        let is_required = mode == Mode::Fast && slot.role == Role::Current;
+        // Other processes cannot use released huge pages as ordinary memory.
+        let relieves_pressure = is_low && !is_required && slot.dataset == Some(Pages::Normal);
+        (is_expired && slot.dataset.is_some()) || relieves_pressure
+    });
+    if let Some(index) = surplus {
+        return Some(Step::Release(index));
+    }
+    if mode == Mode::Light || !can_build {
+        return None;
+    }
+    let lacks_dataset = |slot: &Slot| slot.role != Role::Previous && slot.dataset.is_none();
+    let index = slots.iter().position(lacks_dataset)?;
+    if !slots[index].has_cache {
+        return None;
+    }
+    if let Some(pages) = pages_for_dataset(slots, memory) {
+        return Some(Step::Build(index, pages));
+    }
+    if slots[index].role != Role::Current {
+        return None;
+    }
+    match slots.iter().rposition(|slot| slot.dataset.is_some()) {
+        Some(other) => Some(Step::Release(other)),
+        None => (mode == Mode::Fast).then_some(Step::Build(index, Pages::Normal)),
+    }
+}
+
+/// `None` if another dataset does not fit.
+fn pages_for_dataset(slots: &[Slot], memory: Memory) -> Option<Pages> {
+    if memory.huge_bytes >= DATASET_BYTES {
+        return Some(Pages::Huge);
+    }
+    let caches = slots.iter().filter(|slot| slot.has_cache).count() as u64;
+    let future_caches_bytes = CACHES_MAX.saturating_sub(caches) * CACHE_BYTES;
+    let required_bytes = DATASET_BYTES + future_caches_bytes + HEADROOM_BYTES;
+    (memory.available_bytes? >= required_bytes).then_some(Pages::Normal)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Step::{Build, Release};
+    use super::*;
+    use crate::Mode::{Auto, Fast, Light};
+    use crate::engine::Pages::{Huge, Normal};
+    use crate::seeds::Role::{Current, Next, Previous};
+
+    fn light(role: Role) -> Slot {
+        Slot {
+            role,
+            time_in_role: Duration::ZERO,
+            has_cache: true,
+            dataset: None,
+        }
+    }
+
+    fn fast(role: Role) -> Slot {
+        Slot {
+            dataset: Some(Normal),
+            ..light(role)
+        }
+    }
+
+    fn step(mode: Mode, slots: &[Slot], available_mib: u64) -> Option<Step> {
+        let memory = Memory {
+            available_bytes: Some(available_mib * MIB),
+            huge_bytes: 0,
+        };
+        next_step(mode, slots, memory, true)
+    }
+
+    #[test]
+    fn auto_mode_builds_a_dataset_only_if_it_fits() {
+        let slots = [light(Current)];
+        assert_eq!(step(Auto, &slots, 3104), Some(Build(0, Normal)));
+        assert_eq!(step(Auto, &slots, 3103), None);
+        assert_eq!(step(Fast, &slots, 1000), Some(Build(0, Normal)));
+        assert_eq!(step(Light, &slots, 64_000), None);
+
+        assert_eq!(next_step(Auto, &slots, Memory::default(), true), None);
+        let huge = Memory {
+            available_bytes: Some(500 * MIB),
+            huge_bytes: DATASET_BYTES,
+        };
+        assert_eq!(next_step(Auto, &slots, huge, true), Some(Build(0, Huge)));
+        assert_eq!(next_step(Auto, &slots, huge, false), None);
+        let without_cache = [
+            Slot {
+                has_cache: false,
+                ..light(Current)
+            },
+            light(Next),
+        ];
+        assert_eq!(step(Auto, &without_cache, 64_000), None);
+    }
+
+    #[test]
+    fn with_room_for_two_datasets_the_next_is_built_in_advance() {
+        assert_eq!(
+            step(Auto, &[fast(Current), light(Next)], 3000),
+            Some(Build(1, Normal))
+        );
+        assert_eq!(step(Auto, &[fast(Current), fast(Previous)], 900), None);
+        let expired = Slot {
+            time_in_role: PREVIOUS_DATASET_LIFETIME,
+            ..fast(Previous)
+        };
+        assert_eq!(step(Auto, &[fast(Current), expired], 900), Some(Release(1)));
+        assert_eq!(step(Auto, &[fast(Current), light(Previous)], 64_000), None);
+    }
+
+    #[test]
+    fn with_room_for_one_dataset_it_is_replaced_at_the_seed_change() {
+        for mode in [Auto, Fast] {
+            assert_eq!(step(mode, &[fast(Current), light(Next)], 800), None);
+            assert_eq!(
+                step(mode, &[light(Current), fast(Previous)], 800),
+                Some(Release(1))
+            );
+            let released = [light(Current), light(Previous)];
+            assert_eq!(step(mode, &released, 2880), Some(Build(0, Normal)));
+        }
+    }
+
+    #[test]
+    fn memory_pressure_releases_the_least_important_dataset_without_rebuilding_it() {
+        assert_eq!(
+            step(Fast, &[fast(Current), fast(Next)], 255),
+            Some(Release(1))
+        );
+        assert_eq!(step(Fast, &[fast(Current)], 255), None);
+        assert_eq!(step(Auto, &[fast(Current)], 256), None);
+        assert_eq!(step(Auto, &[fast(Current)], 255), Some(Release(0)));
+        let released = [light(Current), light(Next), light(Previous)];
+        assert_eq!(step(Auto, &released, 255 + 2080), None);
+    }
+}

@@ -1,0 +1,55 @@
+//! RandomX hashing in a separate, supervised process.
+//!
+//! RandomX is C++ code that generates machine code at run time and needs gigabytes of memory.
+//! Running it in the hasher process keeps a crash or an out-of-memory kill away from the log, and
+//! lets the node keep systemd's `MemoryDenyWriteExecute`.
+//!
+//! - [`HasherPool`] runs in the node. It starts and restarts the hasher and sends it requests.
+//! - [`serve`] is the hasher's main function.
+//! - `protocol` defines the messages between them.
+//! - `engine` wraps the RandomX library, and is the only module with unsafe code.
+
+#![deny(unsafe_code)]
+
+pub mod bench;
+mod child;
+mod engine;
+mod memory;
+mod pool;
+mod protocol;
+mod seeds;
+
+pub use child::{ServeError, serve};
+pub use engine::EngineError;
+pub use pool::{HashError, HasherPool, Launcher, Settings, StartError, Status};
+
+/// The key from which RandomX derives its cache and dataset: the hash of an earlier block.
+pub type Seed = [u8; 32];
+
+/// A RandomX hash, in the byte order that the algorithm produces.
+pub type Hash = [u8; 32];
+
+/// The largest input to a hash. A Monero hashing blob has about 76 bytes.
+pub const BLOB_BYTES_MAX: usize = 1024;
+
+/// The largest number of hashing threads.
+pub const THREADS_MAX: usize = 128;
+
+/// A version of the hash function. All versions share a seed's cache and dataset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Algorithm {
+    /// RandomX v1, which miners call `rx/0`.
+    RandomXV1,
+}
+
+/// How much memory the hasher trades for speed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Mode {
+    /// Fast mode while enough memory is available, and light mode otherwise.
+    #[default]
+    Auto,
+    /// Hashes with a 256 MiB cache per seed.
+    Light,
+    /// Hashes with a 2,080 MiB dataset, about nine times as fast as light mode.
+    Fast,
+}

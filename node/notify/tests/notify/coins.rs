@@ -1,0 +1,184 @@
+//! One account with addresses of two coins, whose decimals, share intervals and outages differ.
+
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::{NoticeKind, Share};
+use raftpool_ledger::testing;
+use raftpool_notify::{Alarm, AlarmWatch, Watcher, Way};
+use serde_json::Value;
+
+use crate::internet::{config, contact};
+use crate::pool::{Pool, address, session, share};
+use crate::texts::pay;
+use crate::watcher::make_operator;
+
+const XELIS: CoinId = CoinId::DEFAULT;
+const MONERO: CoinId = testing::SAMPLE_COIN;
+const SHARES_PER_MINUTE: usize = 12;
+const NOTHING: [&str; 0] = [];
+
+fn address_in(coin: CoinId, user: u64) -> String {
+    match coin.is_default() {
+        true => address(user),
+        false => format!("4Baddr{user:02}"),
+    }
+}
+
+fn share_in(coin: CoinId, user: u64, worker: &str) -> Share {
+    Share {
+        miner: address_in(coin, user),
+        ..share(user, worker)
+    }
+}
+
+/// Adds Monero, and an address of it to each of the first accounts.
+fn add_monero(pool: &Pool, accounts: u64) {
+    pool.apply(testing::add_coin(
+        testing::sample_coin(),
+        testing::sample_coin_settings(),
+    ));
+    for user in 1..=accounts {
+        let first = vec![share_in(MONERO, user, "first")];
+        pool.apply_in(MONERO, pool.batch_in(MONERO, first));
+        let follow = testing::follow_address(&session(user), &address_in(MONERO, user));
+        pool.apply_in(MONERO, follow);
+    }
+}
+
+/// Has the worker `rig` of these accounts mine, and returns each title behind its minute.
+async fn mine(
+    pool: &Pool,
+    watcher: &mut Watcher,
+    minutes: u64,
+    miners: &[(CoinId, &[u64])],
+) -> Vec<String> {
+    let mut titles = Vec::new();
+    for minute in 1..=minutes {
+        for &(coin, users) in miners {
+            let of_user = |user: &u64| vec![share_in(coin, *user, "rig"); SHARES_PER_MINUTE];
+            let shares = users.iter().flat_map(of_user).collect();
+            pool.apply_in(coin, pool.batch_in(coin, shares));
+        }
+        pool.pass(1);
+        watcher.look().await.unwrap();
+        for told in pool.told().await {
+            let (title, _) = told.split_once(" | ").unwrap();
+            titles.push(format!("{minute}: {title}"));
+        }
+    }
+    titles
+}
+
+#[tokio::test]
+async fn each_coins_payout_is_told_in_its_currency_and_only_the_other_coin_is_named() {
+    let pool = Pool::with_account(Way::Webhook).await;
+    add_monero(&pool, 1);
+    for (coin, hash) in [(XELIS, [1; 32]), (MONERO, [2; 32])] {
+        let found = share_in(coin, 1, "rig");
+        pool.apply_in(coin, testing::record_block(hash, 9, found));
+        pool.apply_in(coin, testing::settle_block(hash, 100_000, 9));
+        pay(&pool, coin, &address_in(coin, 1), 1).await;
+    }
+    pool.send().await;
+    let seen = pool.internet.take().into_iter();
+    let sent: Vec<Value> = seen.map(|seen| seen.fields()["data"].clone()).collect();
+    let [xelis, monero] = sent.try_into().unwrap();
+
+    assert_eq!(xelis["title"], "0.00002 XEL paid");
+    assert_eq!(xelis["link"], "https://pool.test/account");
+    assert_eq!(xelis.get("coin"), None);
+
+    assert_eq!(monero["title"], "[Monero] 0.000000002 XMR paid");
+    let text = format!(
+        "Paid 0.000000002 XMR to ...addr01 on 30 Mar 12:00 UTC. Transaction: \
+         https://explorer.test/monero/{}",
+        "01".repeat(32)
+    );
+    assert_eq!(monero["text"], text);
+    assert_eq!(monero["link"], "https://pool.test/coins/monero/account");
+    assert_eq!(monero["coin"], "monero");
+    assert_eq!(monero["facts"][0]["amount_atomic"], "2000");
+}
+
+#[tokio::test]
+async fn a_coin_that_is_added_later_is_watched_at_its_own_share_interval() {
+    let pool = Pool::with_account(Way::Webhook).await;
+    let mut watcher = Watcher::new(pool.service().into());
+    watcher.look().await.unwrap();
+    add_monero(&pool, 1);
+    let both = [(XELIS, &[1][..]), (MONERO, &[1][..])];
+    assert_eq!(mine(&pool, &mut watcher, 120, &both).await, NOTHING);
+    pool.assert_metric("watched_workers 4");
+
+    *pool.program.share_intervals_ms.lock() = [(MONERO, 120_000)].into();
+    assert_eq!(
+        mine(&pool, &mut watcher, 38, &[]).await,
+        ["4: Offline: rig"]
+    );
+    pool.pass(3);
+    watcher.look().await.unwrap();
+    pool.send().await;
+    let body = pool.internet.one().fields();
+    assert_eq!(body["data"]["title"], "[Monero] Offline: rig");
+    assert_eq!(
+        body["data"]["link"],
+        "https://pool.test/coins/monero/miner/4Baddr01/rig"
+    );
+}
+
+#[tokio::test]
+async fn an_outage_of_one_coin_neither_raises_nor_delays_the_alerts_of_the_other() {
+    let pool = Pool::new(config()).await;
+    let users: Vec<u64> = (1..=9).collect();
+    for &user in &users {
+        pool.account(user, &contact(Way::Webhook));
+    }
+    // The last account mines only XELIS, so the outage does not concern it.
+    add_monero(&pool, 8);
+    for user in [1, 9] {
+        pool.switch_on(user, NoticeKind::PoolOutage);
+    }
+    let mut watcher = Watcher::new(pool.service().into());
+    let before = [(XELIS, &users[..]), (MONERO, &users[..8])];
+    assert_eq!(mine(&pool, &mut watcher, 70, &before).await, NOTHING);
+
+    let mut titles = mine(&pool, &mut watcher, 10, &[(XELIS, &users[..8])]).await;
+    let after = [(XELIS, &users[..8]), (MONERO, &users[..8])];
+    titles.extend(mine(&pool, &mut watcher, 30, &after).await);
+    assert_eq!(
+        titles,
+        ["4: Offline: rig", "10: [Monero] Pool hashrate dropped"]
+    );
+}
+
+#[tokio::test]
+async fn the_same_alarm_begins_and_ends_separately_in_each_coin() {
+    let pool = Pool::with_account(Way::Webhook).await;
+    add_monero(&pool, 0);
+    make_operator(&pool);
+    let alarm = Alarm {
+        key: "1/no_daemon".into(),
+        text: "no response".into(),
+    };
+    let mut watch = AlarmWatch::new(pool.service().into());
+    // For each coin: whether the alarm is active, or that is not known.
+    for (states, expected) in [
+        (['+', '-'], Some("Alert: 1/no_daemon")),
+        (['+', '+'], Some("[Monero] Alert: 1/no_daemon")),
+        (['-', '?'], Some("Alert resolved: 1/no_daemon")),
+        (['-', '+'], None),
+        (['?', '-'], Some("[Monero] Alert resolved: 1/no_daemon")),
+    ] {
+        let coins = [XELIS, MONERO].into_iter().zip(states);
+        *pool.program.alarms.lock() = coins
+            .filter(|(_, state)| *state != '?')
+            .map(|(coin, state)| (coin, vec![alarm.clone(); usize::from(state == '+')]))
+            .collect();
+        for _ in 0..2 {
+            watch.look().await.unwrap();
+            pool.pass(1);
+        }
+        let told = pool.told().await;
+        let titles = told.iter().filter_map(|told| told.split(" | ").next());
+        assert_eq!(Vec::from_iter(titles), Vec::from_iter(expected));
+    }
+}

@@ -1,0 +1,103 @@
+//! The coin's daemons and wallets, and the rules for trusting them.
+
+pub(crate) mod blocks;
+mod outputs;
+pub(crate) mod slots;
+mod transactions;
+mod wallet;
+mod wallet_choice;
+pub(crate) mod wallet_watch;
+
+use std::sync::Arc;
+
+use raftpool_coin::payout::{
+    ChainBlock, Daemon, PayoutChain, PayoutCoin, PeerWallets, Slots, Wallet,
+};
+use raftpool_ledger::coin::Currency;
+
+use crate::PayoutConfig;
+use crate::obstacle::{Obstacle, with_causes};
+
+use outputs::SpentSince;
+pub(crate) use raftpool_coin::payout::{SignedTransaction, Tip};
+pub(crate) use wallet::{Holdings, NoEstimate, NotBuilt, PoolWallet};
+use wallet_choice::WalletFailures;
+
+/// The chain as the control loops see it.
+pub(crate) struct Chain {
+    pub(crate) coin: Arc<dyn PayoutChain>,
+    pub(crate) currency: Currency,
+    /// The daemons, as one.
+    pub(crate) daemons: Arc<dyn Daemon>,
+    /// This node's own wallet.
+    pub(crate) wallet: Option<Arc<dyn Wallet>>,
+    peer_wallets: PeerWallets,
+    wallet_failures: WalletFailures,
+    spent_since: SpentSince,
+    config: PayoutConfig,
+}
+
+impl Chain {
+    pub(crate) fn new(coin: PayoutCoin, config: PayoutConfig) -> Self {
+        Self {
+            currency: coin.chain.params().currency,
+            daemons: coin.chain.daemons(),
+            coin: coin.chain,
+            wallet: coin.wallet,
+            peer_wallets: coin.peer_wallets,
+            wallet_failures: WalletFailures::default(),
+            spent_since: SpentSince::default(),
+            config,
+        }
+    }
+
+    /// Whether payouts are bound to wallet outputs rather than to nonces.
+    pub(crate) fn has_outputs(&self) -> bool {
+        matches!(self.coin.slots(), Slots::Outputs(_))
+    }
+
+    /// The pool's address as text.
+    pub(crate) fn pool(&self) -> &str {
+        self.coin.pool_address()
+    }
+
+    /// The tip as a daemon sees it that is on our network and not behind its peers.
+    pub(crate) async fn believed_tip(&self) -> Result<Tip, Obstacle> {
+        let info = self.daemons.info().await;
+        let info = info.map_err(Obstacle::daemon("chain info"))?;
+        if info.network != self.coin.network() {
+            return Err(Obstacle::WrongNetwork {
+                found: info.network,
+                wanted: self.coin.network(),
+            });
+        }
+        let sync = self.coin.sync_status().await;
+        let sync = sync.map_err(Obstacle::daemon("sync status"))?;
+        if let Some(best) = sync.best_topoheight {
+            let ours = sync.our_topoheight;
+            if best > ours.saturating_add(self.config.daemon_lag_max) {
+                return Err(Obstacle::DaemonBehind { ours, best });
+            }
+        }
+        if sync.lacks_peers {
+            return Err(Obstacle::NoPeers);
+        }
+        Ok(info.tip)
+    }
+
+    /// Up to where the chain is stable, as the daemons say without being examined.
+    ///
+    /// # Errors
+    /// When no daemon answers, in words.
+    pub(crate) async fn stable_topoheight(&self) -> Result<u64, String> {
+        let info = self.daemons.info().await;
+        info.map(|info| info.tip.stable_topoheight)
+            .map_err(|error| with_causes(&error))
+    }
+
+    /// A block by its hash; none when the daemon does not know it, which is not "orphaned".
+    pub(crate) async fn block(&self, hash: [u8; 32]) -> Result<Option<ChainBlock>, Obstacle> {
+        let block = self.daemons.block(hash).await;
+        block.map_err(Obstacle::daemon("block"))
+    }
+}

@@ -1,0 +1,299 @@
+//! What has become of a block of the pool: what a daemon says of it, and a pure function that says what
+//! that means, so that every case has a test.
+
+mod opinions;
+
+use raftpool_coin::payout::{ChainBlock, OrderedBlock};
+use raftpool_ledger::view::Block;
+
+use super::{Chain, Tip};
+
+/// Up to where the chain is final, and from where on it is known.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Stable {
+    height: u64,
+    topoheight: u64,
+    /// Blocks below this position may be gone.
+    pruned_topoheight: u64,
+}
+
+impl Stable {
+    fn of(tip: &Tip) -> Self {
+        Self {
+            height: tip.stable_height,
+            topoheight: tip.stable_topoheight,
+            pruned_topoheight: tip.pruned_topoheight.unwrap_or(0),
+        }
+    }
+
+    fn of_both(one: &Tip, other: &Tip) -> Self {
+        let (one, other) = (Self::of(one), Self::of(other));
+        Self {
+            height: one.height.min(other.height),
+            topoheight: one.topoheight.min(other.topoheight),
+            pruned_topoheight: one.pruned_topoheight.max(other.pruned_topoheight),
+        }
+    }
+}
+
+/// By what the fate of a block is told.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Rules<'a> {
+    /// How far the daemon's word is final.
+    tip: Stable,
+    /// Whom a block of the pool pays.
+    pool_address: &'a str,
+    /// Heights past stability before a missing block may be orphaned.
+    margin_heights: u64,
+    /// Most that a block creates for its miner.
+    reward_max_atomic: u64,
+}
+
+impl<'a> Rules<'a> {
+    /// By what a daemon said of itself before and after it was asked for the block: if the list of
+    /// daemons failed over in between, the less advanced one has the say.
+    pub(crate) fn between(chain: &'a Chain, before: &Tip, after: &Tip) -> Self {
+        Self {
+            tip: Stable::of_both(before, after),
+            pool_address: chain.pool(),
+            margin_heights: chain.config.orphan_margin_heights,
+            reward_max_atomic: after.reward_max_atomic,
+        }
+    }
+
+    /// The fate of a recorded block by what a synced daemon says of it; `seen` is `None` when the daemon
+    /// does not know it, as is also the case for a block it refused when it was submitted.
+    pub(crate) fn fate_of(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockFate {
+        let stable = self.tip;
+        if let Some(seen) = seen
+            && seen.miner != self.pool_address
+        {
+            return BlockFate::ForeignMiner {
+                miner: seen.miner.clone(),
+            };
+        }
+        // A block lies at a topoheight of at least its height, so one that is as high as what is
+        // pruned cannot be among it.
+        let may_be_pruned = seen.is_none() && block.height < stable.pruned_topoheight;
+        let height = seen.map_or(block.height, |seen| seen.height.max(block.height));
+        match seen.and_then(|seen| seen.ordered) {
+            Some(ordered) if height <= stable.height && ordered.topoheight <= stable.topoheight => {
+                settle(ordered, self.reward_max_atomic)
+            }
+            Some(_) => BlockFate::Wait,
+            None if may_be_pruned => BlockFate::Pruned {
+                pruned_topoheight: stable.pruned_topoheight,
+            },
+            None if height.saturating_add(self.margin_heights) <= stable.height => {
+                let what = if seen.is_some() {
+                    "not ordered"
+                } else {
+                    "unknown to the daemon"
+                };
+                let past = stable.height - height;
+                BlockFate::Orphan {
+                    reason: format!("{what} {past} heights past stability"),
+                }
+            }
+            None => BlockFate::Wait,
+        }
+    }
+}
+
+/// What has become of a recorded block, or what keeps that from being known.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum BlockFate {
+    /// Too early, or not clear.
+    Wait,
+    /// The chain paid this for good; the fees are part of the amount.
+    Settle {
+        amount_atomic: u64,
+        fees_atomic: u64,
+        topoheight: u64,
+    },
+    /// Missing far past stability, as far as this one look goes.
+    Orphan { reason: String },
+    /// The block exists, but pays somebody else.
+    ForeignMiner { miner: String },
+    /// Another daemon that can be trusted says something else.
+    Disagreement { daemon: String, detail: String },
+    /// More than any block creates; whatever answered is not to be believed.
+    Implausible { reward_atomic: u64, max_atomic: u64 },
+    /// More fees than one daemon's word is enough for; the fees are part of the amount.
+    ImplausibleFees {
+        amount_atomic: u64,
+        fees_atomic: u64,
+        topoheight: u64,
+    },
+    /// A daemon of the configuration cannot be asked whether it misses the block as well.
+    Unasked { daemon: String, problem: String },
+    /// Missing, but the daemon does not know blocks that old any more.
+    Pruned { pruned_topoheight: u64 },
+}
+
+impl BlockFate {
+    /// The fate when no second daemon says the same.
+    fn of_one_daemon(self, fees_max_atomic: u64) -> Self {
+        match self {
+            Self::Settle {
+                amount_atomic,
+                fees_atomic,
+                topoheight,
+            } if fees_atomic > fees_max_atomic => Self::ImplausibleFees {
+                amount_atomic,
+                fees_atomic,
+                topoheight,
+            },
+            fate => fate,
+        }
+    }
+}
+
+fn settle(ordered: OrderedBlock, max_atomic: u64) -> BlockFate {
+    let reward_atomic = ordered.miner_reward_atomic;
+    match reward_atomic.checked_add(ordered.total_fees_atomic) {
+        Some(amount_atomic) if reward_atomic <= max_atomic => BlockFate::Settle {
+            amount_atomic,
+            fees_atomic: ordered.total_fees_atomic,
+            topoheight: ordered.topoheight,
+        },
+        _ => BlockFate::Implausible {
+            reward_atomic,
+            max_atomic,
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::command::Scheme;
+    use raftpool_ledger::view::BlockStatus;
+
+    use super::*;
+
+    const STABLE: Stable = Stable {
+        height: 100,
+        topoheight: 150,
+        pruned_topoheight: 20,
+    };
+
+    fn block(height: u64) -> Block {
+        Block {
+            hash: [7; 32],
+            number: 1,
+            height,
+            miner: "finder".into(),
+            worker: "rig".into(),
+            scheme: Scheme::Pplns,
+            network_difficulty: 1000,
+            found_at_ms: 0,
+            heights_late: 0,
+            effort_score: 0,
+            expected_atomic: 0,
+            fee_bps: 0,
+            weights_total: 0,
+            is_reopened: false,
+            status: BlockStatus::Maturing,
+        }
+    }
+
+    fn seen(height: u64, topoheight: Option<u64>) -> ChainBlock {
+        let ordered = topoheight.map(|topoheight| OrderedBlock {
+            topoheight,
+            miner_reward_atomic: 40,
+            total_fees_atomic: 2,
+        });
+        ChainBlock {
+            hash: [7; 32],
+            height,
+            miner: "pool".into(),
+            difficulty: vec![1],
+            timestamp_ms: 0,
+            ordered,
+        }
+    }
+
+    fn fate(height: u64, seen: Option<ChainBlock>) -> BlockFate {
+        let rules = Rules {
+            tip: STABLE,
+            pool_address: "pool",
+            margin_heights: 24,
+            reward_max_atomic: 40,
+        };
+        rules.fate_of(&block(height), seen.as_ref())
+    }
+
+    #[test]
+    fn a_block_stable_in_height_and_order_is_settled_with_reward_and_fees() {
+        let settle = BlockFate::Settle {
+            amount_atomic: 42,
+            fees_atomic: 2,
+            topoheight: 150,
+        };
+        assert_eq!(fate(100, Some(seen(100, Some(150)))), settle);
+    }
+
+    #[test]
+    fn a_block_stable_in_only_one_of_height_and_order_waits() {
+        assert_eq!(fate(101, Some(seen(101, Some(150)))), BlockFate::Wait);
+        assert_eq!(fate(100, Some(seen(100, Some(151)))), BlockFate::Wait);
+    }
+
+    #[test]
+    fn a_missing_block_is_orphaned_only_past_the_margin() {
+        assert_eq!(fate(77, None), BlockFate::Wait);
+        assert_eq!(fate(77, Some(seen(77, None))), BlockFate::Wait);
+        assert!(matches!(fate(76, None), BlockFate::Orphan { .. }));
+        assert!(matches!(
+            fate(76, Some(seen(76, None))),
+            BlockFate::Orphan { .. }
+        ));
+    }
+
+    #[test]
+    fn a_block_ordered_above_stability_is_never_orphaned() {
+        assert_eq!(fate(10, Some(seen(10, Some(200)))), BlockFate::Wait);
+    }
+
+    #[test]
+    fn a_block_of_another_miner_is_neither_settled_nor_orphaned() {
+        let foreign = ChainBlock {
+            miner: "thief".into(),
+            ..seen(10, Some(10))
+        };
+        let expected = BlockFate::ForeignMiner {
+            miner: "thief".into(),
+        };
+        assert_eq!(fate(10, Some(foreign)), expected);
+    }
+
+    #[test]
+    fn more_than_the_chain_creates_is_not_believed() {
+        for (reward_atomic, fees_atomic) in [(41, 0), (u64::MAX, 0), (40, u64::MAX)] {
+            let mut block = seen(10, Some(10));
+            block.ordered = block.ordered.map(|o| OrderedBlock {
+                miner_reward_atomic: reward_atomic,
+                total_fees_atomic: fees_atomic,
+                ..o
+            });
+            let expected = BlockFate::Implausible {
+                reward_atomic,
+                max_atomic: 40,
+            };
+            assert_eq!(fate(10, Some(block)), expected);
+        }
+    }
+
+    #[test]
+    fn a_block_that_may_be_pruned_is_never_orphaned() {
+        let pruned = BlockFate::Pruned {
+            pruned_topoheight: 20,
+        };
+        assert_eq!(fate(19, None), pruned);
+        assert!(matches!(fate(20, None), BlockFate::Orphan { .. }));
+        assert!(matches!(
+            fate(19, Some(seen(19, None))),
+            BlockFate::Orphan { .. }
+        ));
+    }
+}

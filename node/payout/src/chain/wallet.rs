@@ -1,0 +1,279 @@
+//! The pool's wallet, as payouts see it: whether it can be used, what it holds, what a payout would
+//! cost, and signed bytes that are exactly what was asked for. It never sends.
+
+use std::sync::Arc;
+
+use raftpool_coin::payout::{
+    Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError, WalletErrorKind,
+    WalletSpend,
+};
+use raftpool_ledger::command::Payee;
+use raftpool_ledger::view::Payout;
+
+use super::Chain;
+use crate::obstacle::Obstacle;
+
+/// What the wallet says it holds, and what of it no settled block brought.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Holdings {
+    pub(crate) balance_atomic: u64,
+    pub(crate) unsettled_atomic: u64,
+    /// How far the wallet had followed the chain before and after it told its balance.
+    topoheights: (u64, u64),
+}
+
+impl Holdings {
+    /// Whether the balance includes what happened at this topoheight.
+    ///
+    /// # Errors
+    /// When the wallet passed it while it was asked. Other blocks in between do not matter, or a slow
+    /// path to a peer's wallet could stall payouts.
+    pub(crate) fn includes(&self, topoheight: u64) -> Result<bool, Obstacle> {
+        let (before, after) = self.topoheights;
+        match (topoheight <= before, topoheight <= after) {
+            (is_included, still) if is_included == still => Ok(is_included),
+            _ => Err(Obstacle::WalletMoved),
+        }
+    }
+}
+
+/// Why there is no estimate.
+pub(crate) enum NoEstimate {
+    /// The payee at this place has an address that no transaction can pay.
+    Payee { place: usize, reason: String },
+    /// The wallet did not answer.
+    Wallet(Obstacle),
+}
+
+/// Why there is no transaction.
+pub(crate) enum NotBuilt {
+    /// A payee cannot be paid.
+    Payee(String),
+    /// The wallet did not answer in time: a smaller transaction takes less.
+    TooSlow(String),
+    /// The wallet fails, whoever is to be paid.
+    Wallet(String),
+    /// The network asks for more than was set aside.
+    TooDear(String),
+    /// The wallet was not reached, or cannot be used now.
+    Unreachable(Obstacle),
+}
+
+/// The wallet that owns the pool's key.
+pub(crate) struct PoolWallet {
+    chain: Arc<Chain>,
+    wallet: Arc<dyn Wallet>,
+}
+
+impl Chain {
+    /// The transfers of a payout.
+    ///
+    /// # Errors
+    /// When an address cannot be paid, in words.
+    pub(crate) fn transfers(&self, payees: &[Payee]) -> Result<Vec<(String, u64)>, String> {
+        let transfer = |payee: &Payee| match self.coin.check_payee(&payee.address) {
+            Ok(()) => Ok((payee.address.clone(), payee.transfer_atomic)),
+            Err(error) => Err(format!("{}: {error}", payee.address)),
+        };
+        payees.iter().map(transfer).collect()
+    }
+
+    /// The fee of each open payout whose execution the wallet's balance includes already.
+    pub(crate) async fn spent_on<'a>(
+        &self,
+        open: &'a [Payout],
+        held: &Holdings,
+    ) -> Result<Vec<(&'a Payout, u64)>, Obstacle> {
+        let mut spent = Vec::new();
+        for payout in open {
+            for (variant, execution) in payout.variants.iter().zip(self.executions(payout).await?) {
+                if let Some(execution) = execution
+                    && held.includes(execution.topoheight)?
+                {
+                    spent.push((payout, variant.fee_atomic));
+                }
+            }
+        }
+        Ok(spent)
+    }
+}
+
+impl PoolWallet {
+    pub(crate) fn new(chain: Arc<Chain>, wallet: Arc<dyn Wallet>) -> Self {
+        Self { chain, wallet }
+    }
+
+    /// Fails when it is not the pool's wallet, is offline, or is far from `topoheight`.
+    pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), Obstacle> {
+        if !self.ask("is online", self.wallet.is_online()).await? {
+            return Err(Obstacle::WalletOffline);
+        }
+        let found = self.ask("address", self.wallet.address()).await?;
+        if found != self.chain.pool() {
+            let wanted = self.chain.pool().to_owned();
+            return Err(Obstacle::WalletAddress { found, wanted });
+        }
+        let Some(mut topoheight) = topoheight else {
+            return Ok(());
+        };
+        let seen = self.ask("topoheight", self.wallet.topoheight()).await?;
+        let lag_max = self.chain.config.wallet_lag_max;
+        // The caller's reading may be old, as after waiting for a peer that hangs.
+        if seen.saturating_sub(topoheight) > lag_max {
+            topoheight = self.chain.believed_tip().await?.topoheight;
+        }
+        if seen.abs_diff(topoheight) > lag_max {
+            return Err(Obstacle::WalletBehind {
+                wallet: seen,
+                daemon: topoheight,
+            });
+        }
+        Ok(())
+    }
+
+    /// Asks the wallet what it can say at once. Its own deadline is that of building for many, and
+    /// a wallet that hangs shall be known sooner.
+    async fn ask<T>(
+        &self,
+        what: &'static str,
+        question: impl Future<Output = Result<T, WalletError>>,
+    ) -> Result<T, Obstacle> {
+        let patience = self.chain.config.wallet_patience;
+        let answer = match tokio::time::timeout(patience, question).await {
+            Ok(answer) => answer.map_err(Obstacle::wallet(what)),
+            Err(_) => {
+                let error = format!("timed out after {} s", patience.as_secs());
+                Err(Obstacle::Wallet { what, error })
+            }
+        };
+        answer.inspect_err(|_| self.demote())
+    }
+
+    /// Has other wallets tried before this one.
+    fn demote(&self) {
+        self.chain.wallet_failures.note(&*self.wallet);
+    }
+
+    fn not_built(&self, error: WalletError) -> NotBuilt {
+        let reason = match error.kind {
+            WalletErrorKind::Payee => NotBuilt::Payee(error.message),
+            WalletErrorKind::TooSlow => NotBuilt::TooSlow(error.message),
+            WalletErrorKind::Unreachable => NotBuilt::Unreachable(Obstacle::wallet("build")(error)),
+            WalletErrorKind::Denied(_) | WalletErrorKind::Other => NotBuilt::Wallet(error.message),
+        };
+        if !matches!(reason, NotBuilt::Payee(_)) {
+            self.demote();
+        }
+        reason
+    }
+
+    /// Makes it forget what it built and what never was sent: it would still subtract that.
+    pub(crate) async fn forget_unsent(&self) -> Result<(), Obstacle> {
+        let cleared = self.wallet.forget_unsent();
+        self.ask("clear transaction cache", cleared).await
+    }
+
+    /// What the wallet holds, and how much of it is from `maturing` blocks: a reorder may take that
+    /// away, and nobody has a balance for it yet. Such a block counts with what it paid if it is
+    /// ordered as far as the wallet has followed, and not with what it is expected to pay, so that a
+    /// wallet that holds just its blocks is neither too poor nor too rich.
+    pub(crate) async fn holdings(&self, maturing: &[[u8; 32]]) -> Result<Holdings, Obstacle> {
+        let topoheight = || self.ask("topoheight", self.wallet.topoheight());
+        let before = topoheight().await?;
+        let balance_atomic = self.ask("balance", self.wallet.balance_atomic()).await?;
+        let mut held = Holdings {
+            balance_atomic,
+            unsettled_atomic: 0,
+            topoheights: (before, topoheight().await?),
+        };
+        for hash in maturing {
+            let block = self.chain.block(*hash).await?;
+            let ours = block.filter(|block| block.miner == self.chain.pool());
+            if let Some(ordered) = ours.and_then(|block| block.ordered)
+                && held.includes(ordered.topoheight)?
+            {
+                let paid = ordered.miner_reward_atomic;
+                let paid = paid.saturating_add(ordered.total_fees_atomic);
+                held.unsettled_atomic = held.unsettled_atomic.saturating_add(paid);
+            }
+        }
+        Ok(held)
+    }
+
+    /// What a payout of these amounts would cost now.
+    pub(crate) async fn estimate(
+        &self,
+        payees: &[(String, u64)],
+        inputs: &[Input],
+    ) -> Result<u64, NoEstimate> {
+        for (place, (address, _)) in payees.iter().enumerate() {
+            let checked = self.chain.coin.check_payee(address);
+            checked.map_err(|reason| NoEstimate::Payee { place, reason })?;
+        }
+        let estimate = self.wallet.estimate_fee_atomic(payees, inputs).await;
+        let estimate = estimate.inspect_err(|_| self.demote());
+        estimate.map_err(|error| NoEstimate::Wallet(Obstacle::wallet("estimate fee")(error)))
+    }
+
+    /// What exactly these transfers cost now.
+    pub(crate) async fn fee_atomic(
+        &self,
+        transfers: &[(String, u64)],
+        inputs: &[Input],
+    ) -> Result<u64, NotBuilt> {
+        let estimate = self.wallet.estimate_fee_atomic(transfers, inputs).await;
+        estimate.map_err(|error| self.not_built(error))
+    }
+
+    pub(crate) async fn select_inputs(
+        &self,
+        request: InputRequest<'_>,
+    ) -> Result<Selection, Obstacle> {
+        let selection = self
+            .ask("outputs", self.wallet.select_inputs(request))
+            .await?;
+        if let Selection::Inputs(inputs) = &selection
+            && (inputs.is_empty() || request.anchor.is_some_and(|anchor| anchor != inputs[0]))
+        {
+            let error = WalletError::other("the chosen inputs lack the anchor");
+            return Err(Obstacle::wallet("outputs")(error));
+        }
+        Ok(selection)
+    }
+
+    pub(crate) async fn spends(&self, from: u64) -> Result<Vec<WalletSpend>, Obstacle> {
+        self.ask("history", self.wallet.spends(from)).await
+    }
+
+    /// Has a payout's transaction built and signed with its slot, without sending it.
+    pub(crate) async fn build(
+        &self,
+        payout: &Payout,
+        fee_atomic: u64,
+    ) -> Result<SignedTransaction, NotBuilt> {
+        let built = self.wallet.build(payout, fee_atomic).await;
+        let built = built.map_err(|error| self.not_built(error))?;
+        let checked = check_inputs(&built, payout).inspect_err(|_| self.demote());
+        checked.map_err(NotBuilt::Wallet)?;
+        Ok(built)
+    }
+}
+
+/// Only the anchor keeps two variants from both executing, and other outputs belong to other payouts.
+fn check_inputs(built: &SignedTransaction, payout: &Payout) -> Result<(), String> {
+    if payout
+        .inputs
+        .first()
+        .is_some_and(|anchor| !built.inputs.contains(anchor))
+    {
+        return Err("the built transaction does not spend the payout's first input".into());
+    }
+    if !built
+        .inputs
+        .iter()
+        .all(|input| payout.inputs.contains(input))
+    {
+        return Err("the built transaction spends an output that is not reserved for it".into());
+    }
+    Ok(())
+}

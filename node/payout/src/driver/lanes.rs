@@ -1,0 +1,133 @@
+//! Several open payouts, driven in turn.
+//!
+//! Each has a lane with its own memory, retries and alarms, so that one that is stuck neither delays the
+//! others nor has its alarm cleared by them. The main lane follows abandoned payouts and opens new ones.
+//! Where only one payout may be open, the main lane drives that too.
+
+use std::mem::replace;
+
+use raftpool_ledger::view::Payout;
+use tokio::time::Instant;
+
+use super::PayoutDriver;
+use super::build::Builds;
+use super::sent::SentLog;
+use super::snapshot::LedgerSnapshot;
+use super::standstill::Standstill;
+use crate::chain::slots::NonceFacts;
+use crate::context::Context;
+use crate::sightings::Sightings;
+use crate::status::PayoutStep;
+
+/// What one turn attends to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Turn {
+    /// Abandoned payouts, then the only open payout or a new one.
+    Everything,
+    /// Abandoned payouts, then a new one.
+    Opening,
+    /// This open payout.
+    Payout(u64),
+}
+
+impl Turn {
+    pub(super) fn payout(self, snapshot: &LedgerSnapshot) -> Option<&Payout> {
+        match self {
+            Self::Everything => snapshot.open.first(),
+            Self::Opening => None,
+            Self::Payout(id) => snapshot.open.iter().find(|payout| payout.id == id),
+        }
+    }
+}
+
+/// Derived state about one payout at a time.
+pub(super) struct Lane {
+    /// Failed builds.
+    pub(super) builds: Builds,
+    /// What was sent, and what came back.
+    pub(super) sent: SentLog,
+    /// Looks at which a slot was found used by somebody else.
+    pub(super) taken: Sightings<u64>,
+    /// Nothing new before this moment, and why.
+    pub(super) retry: Option<(Instant, String)>,
+    /// What the chain says of the payout's slot.
+    pub(super) slot: Option<NonceFacts>,
+    /// The newest estimate for a pending payout that does not move, and its time.
+    pub(super) required_fee: Option<(Instant, Option<u64>)>,
+    /// The payout that was open at the newest look; 0: none.
+    pub(super) open_id: u64,
+    /// For how long nothing has moved.
+    pub(super) standstill: Standstill,
+}
+
+impl Lane {
+    pub(super) fn new(ctx: &Context) -> Self {
+        Self {
+            builds: Builds::default(),
+            sent: SentLog::default(),
+            taken: Sightings::new(ctx.config.sighting_gap),
+            retry: None,
+            slot: None,
+            required_fee: None,
+            open_id: 0,
+            standstill: Standstill::default(),
+        }
+    }
+}
+
+impl PayoutDriver {
+    /// Gives each lane a turn until one acts, beginning after the one that acted last.
+    pub(super) async fn take_turns(&mut self, term: u64) -> PayoutStep {
+        let chain = &self.ctx.chain;
+        if !chain.has_outputs() || chain.coin.params().open_payouts_max == 1 {
+            return self.take_turn(term, Turn::Everything).await;
+        }
+        let open = match self.ctx.read(|view| view.open_payouts()) {
+            Ok(open) => Vec::from_iter(open.iter().map(|payout| payout.id)),
+            Err(obstacle) => return self.conclude(Err(obstacle)),
+        };
+        self.close_lanes(&open);
+        let mut turns = vec![Turn::Opening];
+        turns.extend(open.iter().copied().map(Turn::Payout));
+        let next = turns.iter().position(|turn| *turn > self.memory.acted);
+        turns.rotate_left(next.unwrap_or(0));
+        // While nothing happens, the status shows what the oldest payout is waiting for.
+        let shown = open.first().copied().map_or(Turn::Opening, Turn::Payout);
+        let mut waiting = PayoutStep::Waiting(String::new());
+        for turn in turns {
+            let step = match turn {
+                Turn::Payout(id) => self.take_turn_in_lane(term, id).await,
+                turn => self.take_turn(term, turn).await,
+            };
+            if step.acted() {
+                self.memory.acted = turn;
+                return step;
+            }
+            if turn == shown {
+                waiting = step;
+            }
+        }
+        waiting
+    }
+
+    async fn take_turn_in_lane(&mut self, term: u64, id: u64) -> PayoutStep {
+        let lane = self.memory.lanes.remove(&id);
+        let main_lane = replace(&mut self.lane, lane.unwrap_or_else(|| Lane::new(&self.ctx)));
+        self.alarms = self.alarms.scoped(id);
+        let step = self.take_turn(term, Turn::Payout(id)).await;
+        self.alarms = self.alarms.scoped(0);
+        let lane = replace(&mut self.lane, main_lane);
+        if matches!(step, PayoutStep::Released { .. }) && lane.retry.is_some() {
+            // Otherwise the same payout would be reserved and cancelled again at once.
+            self.lane.retry.clone_from(&lane.retry);
+        }
+        self.memory.lanes.insert(id, lane);
+        step
+    }
+
+    fn close_lanes(&mut self, open: &[u64]) {
+        for (id, _) in self.memory.lanes.extract_if(.., |id, _| !open.contains(id)) {
+            self.alarms.clear_scope(id);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Checks that the wallet covers what the pool owes before a payout is opened (promise P4).
+
+use super::PayoutDriver;
+use super::snapshot::LedgerSnapshot;
+use crate::alarm::AlarmKind;
+use crate::chain::{Holdings, PoolWallet};
+use crate::obstacle::Obstacle;
+
+impl PayoutDriver {
+    /// The wallet must hold all that the pool owes, not only what this payout takes.
+    /// Returns the holdings, and what they must cover.
+    pub(super) async fn check_solvency(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        wallet: &PoolWallet,
+    ) -> Result<(Holdings, u128), Obstacle> {
+        wallet.forget_unsent().await?;
+        let held = wallet.holdings(&snapshot.maturing).await?;
+        let metric = |amount: u64| i64::try_from(amount).unwrap_or(i64::MAX);
+        let metrics = &self.ctx.metrics;
+        metrics.wallet_atomic.set(metric(held.balance_atomic));
+        metrics.unsettled_atomic.set(metric(held.unsettled_atomic));
+        let budgets = snapshot
+            .open
+            .iter()
+            .map(|it| u128::from(it.pool_fee_budget_atomic));
+        let mut owed_atomic = snapshot.owed_atomic() + budgets.sum::<u128>();
+        // An executed payout has left the wallet, but is in flight until it is stable.
+        for (payout, fee_atomic) in self.ctx.chain.spent_on(&snapshot.open, &held).await? {
+            let transfers = payout
+                .payees
+                .iter()
+                .map(|it| u128::from(it.transfer_atomic));
+            let spent_or_freed = fee_atomic.max(payout.pool_fee_budget_atomic);
+            owed_atomic =
+                owed_atomic.saturating_sub(transfers.sum::<u128>() + u128::from(spent_or_freed));
+        }
+        self.check_covered(snapshot, held, owed_atomic)?;
+        Ok((held, owed_atomic))
+    }
+
+    /// A wallet that is too poor only without what is not settled pays nobody either; wallet and
+    /// daemon may differ about the newest blocks for a moment, so that the alarm comes later.
+    pub(super) fn check_covered(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        held: Holdings,
+        owed_atomic: u128,
+    ) -> Result<(), Obstacle> {
+        let Holdings {
+            balance_atomic,
+            unsettled_atomic,
+            ..
+        } = held;
+        let settled_atomic = balance_atomic.saturating_sub(unsettled_atomic);
+        if u128::from(settled_atomic) >= owed_atomic {
+            self.memory.short.clear();
+            self.alarms.clear(AlarmKind::Insolvent);
+            return Ok(());
+        }
+        let obstacle = Obstacle::Insolvent {
+            balance_atomic,
+            unsettled_atomic,
+            owed_atomic,
+            currency: self.ctx.chain.currency,
+        };
+        let seen = self.memory.short.add(&());
+        // The same goes for a transaction that is being executed or undone.
+        let is_quiet = snapshot.open.is_empty() && snapshot.executable_abandoned.is_empty();
+        if (is_quiet && u128::from(balance_atomic) < owed_atomic)
+            || seen >= self.ctx.config.foreign_sightings
+        {
+            let kind = AlarmKind::Insolvent;
+            self.alarms
+                .raise(kind, obstacle.to_string(), self.ctx.now_ms());
+        }
+        Err(obstacle)
+    }
+}

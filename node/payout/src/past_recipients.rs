@@ -1,0 +1,57 @@
+//! Whom the wallet paid before this pool used it: evidence of balances that the previous pool paid
+//! without recording it.
+
+use std::collections::BTreeMap;
+
+use crate::context::Context;
+use crate::obstacle::Obstacle;
+
+/// What the wallet sent to one recipient.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PastRecipient {
+    /// The plain address.
+    pub address: String,
+    /// The data of an integrated address, as JSON text.
+    pub data: Option<String>,
+    /// Sum of all transfers, in atomic units.
+    pub total_atomic: u128,
+    /// The latest transfer, in atomic units.
+    pub last_atomic: u64,
+    /// The transaction of the latest transfer.
+    pub last_tx_hash: [u8; 32],
+}
+
+/// Reads the history of this node's own wallet; peers do not serve theirs.
+pub(crate) async fn past_recipients(ctx: &Context) -> Result<Vec<PastRecipient>, Obstacle> {
+    let first_payout = ctx.read(|view| view.payout(1))?;
+    let wallet = ctx.chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
+    let tip = ctx.chain.believed_tip().await?;
+    let ready = crate::chain::PoolWallet::new(ctx.chain.clone(), wallet.clone());
+    ready.check_ready(Some(tip.topoheight)).await?;
+    let spends = wallet.spends(0).await;
+    let mut spends = spends.map_err(Obstacle::wallet("history"))?;
+    if let Some(first) = first_payout {
+        spends.retain(|spend| match first.inputs.is_empty() {
+            true => spend.nonce < first.nonce,
+            false => spend.topoheight < first.reserved_height,
+        });
+    }
+    spends.sort_by_key(|spend| (spend.nonce, spend.topoheight));
+    let mut recipients = BTreeMap::<_, PastRecipient>::new();
+    for spend in spends {
+        for transfer in spend.transfers {
+            let recipient = recipients
+                .entry((transfer.address, transfer.data))
+                .or_default();
+            recipient.total_atomic += u128::from(transfer.amount_atomic);
+            recipient.last_atomic = transfer.amount_atomic;
+            recipient.last_tx_hash = spend.hash;
+        }
+    }
+    let named = |((address, data), recipient)| PastRecipient {
+        address,
+        data,
+        ..recipient
+    };
+    Ok(recipients.into_iter().map(named).collect())
+}

@@ -1,0 +1,54 @@
+//! The outputs and payees that other payouts have a claim on.
+//!
+//! An abandoned payout can execute while its anchor is unspent. The next payout takes over that anchor, so
+//! that at most one of the two executes; every other payout leaves its payees and inputs alone.
+
+use std::collections::BTreeSet;
+
+use raftpool_coin::payout::Input;
+use raftpool_ledger::view::Payout;
+
+use crate::driver::snapshot::LedgerSnapshot;
+
+/// The restrictions on one attempt to plan a payout. A chain with nonces has none.
+#[derive(Debug, Default)]
+pub(crate) struct Claims {
+    pub(crate) anchor: Option<Input>,
+    pub(crate) inputs: BTreeSet<Input>,
+    pub(crate) payees: BTreeSet<String>,
+}
+
+impl Claims {
+    /// One attempt for each anchor that can be taken over, and a last one with an anchor of its own.
+    pub(crate) fn attempts(snapshot: &LedgerSnapshot, defunct: &BTreeSet<u64>) -> Vec<Self> {
+        let abandoned = snapshot.executable_abandoned.iter();
+        let abandoned: Vec<&Payout> = abandoned.filter(|it| !defunct.contains(&it.id)).collect();
+        let open = snapshot.open.iter().flat_map(|payout| &payout.inputs);
+        let open: BTreeSet<Input> = open.copied().collect();
+        let anchors = abandoned.iter().filter_map(|payout| payout.inputs.first());
+        let anchors: BTreeSet<Input> = anchors.filter(|it| !open.contains(*it)).copied().collect();
+        let attempt = |anchor: Option<Input>| {
+            let mut claims = Self {
+                anchor,
+                inputs: open.clone(),
+                payees: BTreeSet::new(),
+            };
+            for payout in abandoned
+                .iter()
+                .filter(|it| it.inputs.first() != anchor.as_ref())
+            {
+                claims.inputs.extend(&payout.inputs);
+                claims
+                    .payees
+                    .extend(payout.payees.iter().map(|it| it.address.clone()));
+            }
+            claims
+        };
+        anchors
+            .into_iter()
+            .map(Some)
+            .chain([None])
+            .map(attempt)
+            .collect()
+    }
+}

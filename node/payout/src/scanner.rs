@@ -1,0 +1,311 @@
+//! Walks the stable blocks of the whole network in their order, from where the ledger stands.
+//!
+//! Each stretch becomes a published sample of what blocks pay in fees, and on the way every block
+//! that pays the pool is looked up in the books: one that they orphaned is followed again, and one
+//! that they do not have is reported. No money is ever booked by what is seen here.
+//!
+//! Stretches have a fixed number of blocks, so that every node cuts the chain at the same places.
+//! What a stretch says is read between two looks at the tip, and a second daemon must say the same
+//! where there is one.
+
+mod reading;
+mod strays;
+mod sums;
+
+use std::sync::Arc;
+
+use raftpool_coin::payout::ChainBlock;
+use raftpool_ledger::Rejection;
+use raftpool_ledger::command::{PublishNetworkSample, command::Body};
+use raftpool_ledger::view::NetworkFees;
+
+use crate::PayoutPoint;
+use crate::alarm::{AlarmKind, Alarms};
+use crate::chain::Tip;
+use crate::context::{Context, Proposal};
+use crate::control_loop::ControlLoop;
+use crate::obstacle::Obstacle;
+use crate::scanner::reading::{Stretch, Unreadable};
+use crate::scanner::sums::Sums;
+use crate::sightings::Sightings;
+use crate::status::ScanStep;
+
+/// The control loop that reads the network's stable blocks.
+pub struct Scanner {
+    ctx: Arc<Context>,
+    alarms: Arc<Alarms>,
+    /// Stretches that the daemons could not show.
+    unreadable: Sightings<u64>,
+    /// Where the newest sample ended when the orphaned blocks were looked at.
+    looked_at: Option<u64>,
+    /// The last block beyond the newest sample that was looked at.
+    ahead: Option<u64>,
+}
+
+impl ControlLoop for Scanner {
+    type Step = ScanStep;
+
+    const NAME: &'static str = "scans";
+
+    /// Looks at the next stretch, and publishes it or reports one block of it.
+    async fn step(&mut self) -> ScanStep {
+        if self.ctx.leading_term().is_none() {
+            self.unreadable.clear();
+            (self.looked_at, self.ahead) = (None, None);
+            *self.ctx.looked_up_to.lock() = None;
+            self.alarms.clear_all();
+            return ScanStep::NotLeading;
+        }
+        match self.advance().await {
+            Ok(step) => step,
+            Err(obstacle) => ScanStep::Waiting(obstacle.to_string()),
+        }
+    }
+}
+
+impl Scanner {
+    /// A scanner that continues from the ledger.
+    pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
+        let unreadable = Sightings::new(ctx.config.sighting_gap);
+        Self {
+            ctx,
+            alarms,
+            unreadable,
+            looked_at: None,
+            ahead: None,
+        }
+    }
+
+    async fn advance(&mut self) -> Result<ScanStep, Obstacle> {
+        let (settings, fees, strays, reserve) = self.ctx.read(|view| {
+            let (settings, fees) = (view.settings()?, view.network_fees()?);
+            Ok((settings, fees, view.stray_counts()?, view.reserve()?))
+        })?;
+        self.show_strays(strays.unacknowledged);
+        let settings = settings.ok_or(Obstacle::NoSettings)?;
+        crate::pps_reserve::show(&self.alarms, &settings, reserve, self.ctx.now_ms());
+        self.ctx
+            .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        let before = self.ctx.synced_tip(&self.alarms).await?;
+        if let Some(step) = self.look_at_orphaned(&before, fees).await? {
+            return Ok(step);
+        }
+        let topoheight = fees.map(|fees| fees.last_topoheight);
+        let stretch = self.next_stretch(fees, &before);
+        if stretch.last > before.stable_topoheight {
+            return self.look_ahead(topoheight, stretch.first, &before).await;
+        }
+        let (stretch, blocks) = match self.read_stretch(stretch, &before).await? {
+            Some(read) => read,
+            None => return Ok(ScanStep::UpToDate { topoheight }),
+        };
+        let after = self.check_still_stable(stretch).await?;
+        let sums = self.sum_up(&blocks, &after)?;
+        self.compare(stretch, &blocks).await?;
+        for paid in self.paid_to_the_pool(&blocks) {
+            if let Some(step) = self.take_up(&paid).await? {
+                return Ok(step);
+            }
+        }
+        self.publish(stretch, &sums).await
+    }
+
+    /// The next stretch, stable or not.
+    fn next_stretch(&self, fees: Option<NetworkFees>, tip: &Tip) -> Stretch {
+        let first = match fees {
+            Some(fees) => fees.last_topoheight.saturating_add(1),
+            None => tip
+                .stable_topoheight
+                .saturating_sub(self.ctx.chain.coin.params().network_blocks_kept - 1),
+        };
+        Stretch::new(first, self.ctx.config.sample_blocks, fees.is_none())
+    }
+
+    /// Looks for blocks of the pool among those that are stable and not enough for a sample yet, each
+    /// once: whoever has restored books shall not wait for a sample to know what they lack.
+    async fn look_ahead(
+        &mut self,
+        sampled: Option<u64>,
+        first: u64,
+        tip: &Tip,
+    ) -> Result<ScanStep, Obstacle> {
+        let stable = tip.stable_topoheight;
+        let first = first.max(self.ahead.map_or(0, |ahead| ahead.saturating_add(1)));
+        if first <= stable {
+            let stretch = Stretch::new(first, stable - first + 1, false);
+            let blocks = match reading::read(&*self.ctx.chain.daemons, stretch, tip).await {
+                Ok(blocks) => blocks,
+                Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
+                // The next sample waits for them, and says so.
+                Err(Unreadable::Pruned(_)) => {
+                    return Ok(ScanStep::UpToDate {
+                        topoheight: sampled,
+                    });
+                }
+            };
+            self.check_still_stable(stretch).await?;
+            let paid = self.paid_to_the_pool(&blocks);
+            if !paid.is_empty() {
+                self.compare(stretch, &blocks).await?;
+            }
+            for paid in paid {
+                if let Some(step) = self.take_up(&paid).await? {
+                    return Ok(step);
+                }
+            }
+            self.ahead = Some(stable);
+        }
+        let topoheight = sampled.max(self.ahead);
+        *self.ctx.looked_up_to.lock() = topoheight;
+        Ok(ScanStep::UpToDate { topoheight })
+    }
+
+    /// The tip after the blocks of a stretch were read, which must still be above them.
+    async fn check_still_stable(&self, stretch: Stretch) -> Result<Tip, Obstacle> {
+        let after = self.ctx.synced_tip(&self.alarms).await?;
+        if after.stable_topoheight < stretch.last {
+            let (last, stable) = (stretch.last, after.stable_topoheight);
+            let detail =
+                format!("topoheight {last} was stable, but the stable topoheight is now {stable}");
+            return Err(Obstacle::Inconsistent(detail));
+        }
+        Ok(after)
+    }
+
+    /// The blocks of a stretch, or of the first one that the daemons still have; none when that is
+    /// not stable yet.
+    async fn read_stretch(
+        &mut self,
+        stretch: Stretch,
+        tip: &Tip,
+    ) -> Result<Option<(Stretch, Vec<ChainBlock>)>, Obstacle> {
+        let pruned = match reading::read(&*self.ctx.chain.daemons, stretch, tip).await {
+            Ok(blocks) => {
+                self.unreadable.clear();
+                self.alarms.clear(AlarmKind::HistoryPruned);
+                return Ok(Some((stretch, blocks)));
+            }
+            Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
+            Err(Unreadable::Pruned(pruned)) => pruned,
+        };
+        // Another daemon may only be away for the moment, and what is skipped is skipped for good.
+        let sightings = self.unreadable.add(&stretch.first);
+        let detail = format!(
+            "blocks from topoheight {} onwards are unavailable",
+            stretch.first
+        );
+        let obstacle = Obstacle::Pruned { pruned, detail };
+        let now_ms = self.ctx.now_ms();
+        self.alarms
+            .raise(AlarmKind::HistoryPruned, obstacle.to_string(), now_ms);
+        if sightings < self.ctx.config.orphan_sightings {
+            return Err(obstacle);
+        }
+        let shown = stretch.from(pruned, self.ctx.config.sample_blocks);
+        tracing::warn!(
+            first_topoheight = stretch.first,
+            shown_from = shown.first,
+            "blocks that no daemon can provide are excluded from network fee statistics; pool \
+             blocks among them cannot be detected"
+        );
+        if shown.last > tip.stable_topoheight {
+            return Ok(None);
+        }
+        match reading::read(&*self.ctx.chain.daemons, shown, tip).await {
+            Ok(blocks) => Ok(Some((shown, blocks))),
+            Err(Unreadable::Failed(obstacle)) => Err(obstacle),
+            Err(Unreadable::Pruned(_)) => Err(obstacle),
+        }
+    }
+
+    fn sum_up(&self, blocks: &[ChainBlock], tip: &Tip) -> Result<Sums, Obstacle> {
+        match Sums::of(blocks, tip.reward_max_atomic, self.ctx.chain.currency) {
+            Ok(sums) => {
+                self.alarms.clear(AlarmKind::ImplausibleReward);
+                Ok(sums)
+            }
+            Err(obstacle) => {
+                let (detail, now_ms) = (obstacle.to_string(), self.ctx.now_ms());
+                self.alarms
+                    .raise(AlarmKind::ImplausibleReward, detail, now_ms);
+                Err(obstacle)
+            }
+        }
+    }
+
+    /// Goes through when another daemon says the same, or there is none that says anything.
+    async fn compare(&self, stretch: Stretch, blocks: &[ChainBlock]) -> Result<(), Obstacle> {
+        let daemons = self.ctx.chain.coin.opinions();
+        // The first one is who has answered already, as a rule.
+        for daemon in daemons.iter().skip(1) {
+            let Some(others) = reading::opinion(&**daemon, stretch).await else {
+                continue;
+            };
+            let Some(detail) = reading::difference(blocks, &others, self.ctx.chain.currency) else {
+                break;
+            };
+            let daemon = daemon.name();
+            let obstacle = Obstacle::DaemonsDisagree { daemon, detail };
+            let now_ms = self.ctx.now_ms();
+            self.alarms
+                .raise(AlarmKind::DaemonsDisagree, obstacle.to_string(), now_ms);
+            return Err(obstacle);
+        }
+        self.alarms.clear(AlarmKind::DaemonsDisagree);
+        Ok(())
+    }
+
+    async fn publish(&self, stretch: Stretch, sums: &Sums) -> Result<ScanStep, Obstacle> {
+        let body = Body::PublishNetworkSample(PublishNetworkSample {
+            first_topoheight: stretch.first,
+            last_topoheight: stretch.last,
+            blocks: stretch.blocks(),
+            fees_atomic: sums.fees_atomic,
+            rewards_atomic: sums.rewards_atomic,
+            fees_max_atomic: sums.fees_max_atomic,
+            unreadable_blocks: stretch.unreadable,
+        });
+        let (before, after) = (PayoutPoint::BeforeSample, PayoutPoint::AfterSample);
+        self.propose(Proposal {
+            step: "publish_network_sample",
+            before,
+            after,
+            body,
+        })
+        .await?;
+        Ok(ScanStep::Published {
+            first_topoheight: stretch.first,
+            last_topoheight: stretch.last,
+            fees_atomic: sums.fees_atomic,
+            currency: self.ctx.chain.currency,
+        })
+    }
+
+    async fn propose(&self, proposal: Proposal) -> Result<(), Obstacle> {
+        match self.ctx.propose(proposal).await {
+            Ok(_) => {
+                self.alarms.clear(AlarmKind::CommandRefused);
+                Ok(())
+            }
+            Err(obstacle) => {
+                // Another leader was first, or there is a better place for what is wrong.
+                let is_ordinary = matches!(
+                    obstacle,
+                    Obstacle::Rejected {
+                        rejection: Rejection::NetworkSampleGap { .. }
+                            | Rejection::NetworkSampleOverlap { .. }
+                            | Rejection::StrayBlocksFull { .. }
+                            | Rejection::BlockNotOrphaned(_)
+                            | Rejection::BlockWeightsGone(_),
+                        ..
+                    }
+                );
+                if matches!(obstacle, Obstacle::Rejected { .. }) && !is_ordinary {
+                    let (detail, now_ms) = (obstacle.to_string(), self.ctx.now_ms());
+                    self.alarms.raise(AlarmKind::CommandRefused, detail, now_ms);
+                }
+                Err(obstacle)
+            }
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Reading a stretch of the chain's order.
+
+use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
+use raftpool_ledger::coin::Currency;
+
+use crate::chain::Tip;
+use crate::obstacle::Obstacle;
+
+/// Blocks that follow each other in the chain's order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Stretch {
+    pub(super) first: u64,
+    pub(super) last: u64,
+    /// Blocks before it that no daemon can show; the first stretch of all has nothing before it.
+    pub(super) unreadable: u64,
+    is_first: bool,
+}
+
+impl Stretch {
+    pub(super) fn new(first: u64, blocks: u64, is_first: bool) -> Self {
+        Self {
+            first,
+            last: first.saturating_add(blocks.saturating_sub(1)),
+            unreadable: 0,
+            is_first,
+        }
+    }
+
+    /// The stretch that begins at `first` in place of this one, which cannot be read.
+    pub(super) fn from(self, first: u64, blocks: u64) -> Self {
+        let skipped = first.saturating_sub(self.first);
+        Self {
+            unreadable: if self.is_first { 0 } else { skipped },
+            ..Self::new(first, blocks, self.is_first)
+        }
+    }
+
+    pub(super) fn blocks(self) -> u64 {
+        self.last - self.first + 1
+    }
+}
+
+/// Why a stretch was not read.
+pub(super) enum Unreadable {
+    /// The daemon has nothing below this topoheight, and nobody else answered.
+    Pruned(u64),
+    /// Something went wrong that may be over soon.
+    Failed(Obstacle),
+}
+
+/// Every block of a stretch; `tip` is what the daemon said of itself before.
+pub(super) async fn read(
+    daemon: &dyn Daemon,
+    stretch: Stretch,
+    tip: &Tip,
+) -> Result<Vec<ChainBlock>, Unreadable> {
+    let pruned = tip.pruned_topoheight;
+    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+        Ok(blocks) => Ok(blocks),
+        // A daemon that has pruned blocks refuses to show them, and what comes first is its word.
+        Err(error) if error.is_rejection => {
+            Err(match pruned.filter(|pruned| *pruned > stretch.first) {
+                Some(pruned) => Unreadable::Pruned(pruned),
+                None => failed(error),
+            })
+        }
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// What another daemon says of a stretch; none when it does not answer.
+pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec<ChainBlock>> {
+    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+        Ok(blocks) => Some(blocks),
+        Err(error) => {
+            let daemon = daemon.name();
+            tracing::debug!(daemon, %error, "cannot cross-check a block range with a daemon");
+            None
+        }
+    }
+}
+
+/// The first difference between what two daemons say of a stretch, in words.
+pub(super) fn difference(
+    ours: &[ChainBlock],
+    others: &[ChainBlock],
+    currency: Currency,
+) -> Option<String> {
+    let facts = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
+    let mut pairs = ours.iter().zip(others);
+    let (one, other) = pairs.find(|(one, other)| facts(one) != facts(other))?;
+    Some(match (one.ordered, other.ordered) {
+        (Some(ordered), _) if one.hash != other.hash => format!(
+            "the block at topoheight {} is {}, not {}",
+            ordered.topoheight,
+            hex::encode(other.hash),
+            hex::encode(one.hash)
+        ),
+        (Some(ordered), Some(others)) => format!(
+            "block {} has a reward of {} and fees of {}, not {} and {}",
+            hex::encode(one.hash),
+            currency.amount(others.miner_reward_atomic),
+            currency.amount(others.total_fees_atomic),
+            currency.amount(ordered.miner_reward_atomic),
+            currency.amount(ordered.total_fees_atomic),
+        ),
+        _ => format!("block {} differs", hex::encode(one.hash)),
+    })
+}
+
+fn failed(error: DaemonError) -> Unreadable {
+    Unreadable::Failed(Obstacle::daemon("ordered blocks")(error))
+}

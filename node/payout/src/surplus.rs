@@ -1,0 +1,47 @@
+//! What the wallet holds beyond the ledger's accounts, which is the most that a deposit can be.
+
+use crate::context::Context;
+use crate::obstacle::Obstacle;
+
+/// How often the wallet is asked when its balance changes in between.
+const ATTEMPTS: usize = 3;
+
+/// In atomic units; below zero when the wallet lacks money. Stray blocks that are not acknowledged
+/// belong to their miners, and are no surplus.
+pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, Obstacle> {
+    for _ in 1..ATTEMPTS {
+        match compare(ctx).await {
+            Err(Obstacle::WalletMoved) => {}
+            answer => return answer,
+        }
+    }
+    compare(ctx).await
+}
+
+async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
+    ctx.linearize().await?;
+    let (accounts, open, maturing, strays) = ctx.read(|view| {
+        let maturing = view.blocks_maturing()?;
+        let maturing: Vec<_> = maturing.iter().map(|block| block.hash).collect();
+        let (accounts, strays) = (view.accounts()?, view.stray_blocks()?);
+        Ok((accounts, view.open_payouts()?, maturing, strays))
+    })?;
+    let chain = &ctx.chain;
+    let tip = chain.believed_tip().await?;
+    let wallet = chain.ready_wallet(Some(tip.topoheight)).await?;
+    let held = wallet.holdings(&maturing).await?;
+    let mut surplus = i128::from(held.balance_atomic) - i128::from(held.unsettled_atomic);
+    surplus -= accounts.expected_in_wallet_atomic();
+    for stray in strays
+        .iter()
+        .filter(|stray| stray.acknowledgement.is_none())
+    {
+        surplus -= i128::from(stray.amount_atomic);
+    }
+    // An execution leaves the wallet before the ledger confirms it.
+    for (payout, fee_atomic) in chain.spent_on(&open, &held).await? {
+        let transfers = payout.payees.iter().map(|payee| payee.transfer_atomic);
+        surplus += i128::from(transfers.sum::<u64>() + fee_atomic);
+    }
+    Ok(surplus)
+}

@@ -1,0 +1,40 @@
+//! The control loops one step at a time, for the tests of coins.
+
+use std::sync::Arc;
+
+pub use crate::alarm::Alarms;
+pub use crate::context::Context;
+pub use crate::control_loop::{ControlLoop, Step};
+pub use crate::driver::PayoutDriver;
+pub use crate::driver::insight::Insight;
+pub use crate::scanner::Scanner;
+pub use crate::settler::BlockSettler;
+use crate::{Payment, PayoutQueries, Simulation};
+
+/// The alarms of a control loop.
+pub fn alarms_of(control_loop: &'static str, ctx: &Context) -> Alarms {
+    Alarms::new(control_loop, ctx.metrics.alarm.clone())
+}
+
+/// The queries of a service with this driver.
+pub fn queries(driver: &PayoutDriver) -> PayoutQueries {
+    PayoutQueries::new(driver.context(), driver.insight())
+}
+
+/// Like [`PayoutQueries::simulate`].
+pub async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulation, String> {
+    let simulated = crate::plan::simulation::simulate(ctx, insight).await;
+    simulated.map_err(|obstacle| obstacle.to_string())
+}
+
+/// Like [`PayoutQueries::block_payment`].
+pub async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, String> {
+    let payment = crate::settler::payment(ctx, hash).await;
+    payment.map_err(|obstacle| obstacle.to_string())
+}
+
+/// Like [`PayoutQueries::wallet_surplus_atomic`].
+pub async fn surplus_atomic(ctx: &Arc<Context>) -> Result<i128, String> {
+    let surplus = crate::surplus::surplus_atomic(ctx).await;
+    surplus.map_err(|obstacle| obstacle.to_string())
+}

@@ -1,0 +1,117 @@
+//! `--coin`, and the coin that it selects in a pool.
+
+use anyhow::{Context, bail};
+use raftpool_api::typed::trimmed;
+
+use crate::pool_coin::PoolCoin;
+
+/// The environment variable that stands for `--coin`.
+const VARIABLE: &str = "RAFTPOOL_COIN";
+
+/// The name or symbol that the operator gave, if any.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct CoinOption(Option<String>);
+
+/// How much harm a command can do if it is meant for another coin.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// Little, so it defaults to the default coin.
+    Ordinary,
+    /// It moves funds or changes payouts or settings, so a pool with several coins has no default.
+    Financial,
+}
+
+impl Access {
+    /// The access of a financial command that can also run as a preview.
+    pub(crate) fn financial_if(applies: bool) -> Self {
+        match applies {
+            true => Self::Financial,
+            false => Self::Ordinary,
+        }
+    }
+}
+
+impl CoinOption {
+    /// The option's value, or else the environment variable's unless it is empty.
+    pub(crate) fn or_environment(given: Option<&str>) -> Self {
+        let variable = std::env::var_os(VARIABLE).unwrap_or_default();
+        Self::new(given, &variable.to_string_lossy())
+    }
+
+    fn new(given: Option<&str>, variable: &str) -> Self {
+        let variable = Some(trimmed(variable)).filter(|value| !value.is_empty());
+        Self(given.map(trimmed).or(variable).map(str::to_owned))
+    }
+
+    /// Whether it means the default coin in every pool.
+    pub(crate) fn is_default(&self, access: Access) -> bool {
+        self.0.is_none() && access == Access::Ordinary
+    }
+
+    /// The selected one of a pool's coins.
+    ///
+    /// # Errors
+    /// When the pool has no such coin, or the command needs a coin and none is given.
+    pub(crate) fn select(&self, coins: &[PoolCoin], access: Access) -> anyhow::Result<PoolCoin> {
+        let names: Vec<&str> = coins.iter().map(|coin| coin.name.as_str()).collect();
+        let names = names.join(", ");
+        let Some(typed) = self.0.as_deref() else {
+            if access == Access::Financial && coins.len() > 1 {
+                bail!("this command requires --coin because the pool has several coins: {names}");
+            }
+            let default = coins.iter().find(|coin| coin.is_default);
+            return Ok(default.cloned().unwrap_or_default());
+        };
+        let has_name = |coin: &&PoolCoin| coin.name.eq_ignore_ascii_case(typed);
+        let has_symbol = |coin: &&PoolCoin| coin.currency.symbol().eq_ignore_ascii_case(typed);
+        let found = coins.iter().find(has_name);
+        let found = found.or_else(|| coins.iter().find(has_symbol));
+        found.cloned().with_context(|| {
+            let typed = typed.escape_debug();
+            format!("unknown coin `{typed}` in --coin or {VARIABLE}: the pool has {names}")
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn select(option: &CoinOption, count: usize, access: Access) -> Result<String, String> {
+        let coins = [PoolCoin::default(), PoolCoin::sample()];
+        let selected = option.select(&coins[..count], access);
+        selected
+            .map(|coin| coin.name)
+            .map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_coin_is_selected_by_name_or_symbol_in_any_case() {
+        for (given, variable, name) in [
+            (Some("Monero"), "", "monero"),
+            (Some(" xmr "), "", "monero"),
+            (Some("XEL"), "monero", "xelis"),
+            (None, "XMR", "monero"),
+        ] {
+            let option = CoinOption::new(given, variable);
+            assert_eq!(select(&option, 2, Access::Financial).as_deref(), Ok(name));
+        }
+    }
+
+    #[test]
+    fn a_financial_command_has_no_default_among_several_coins() {
+        let none = CoinOption::new(None, " ");
+        assert_eq!(select(&none, 2, Access::Ordinary).as_deref(), Ok("xelis"));
+        assert_eq!(select(&none, 1, Access::Financial).as_deref(), Ok("xelis"));
+        let error = select(&none, 2, Access::Financial).unwrap_err();
+        assert!(error.ends_with("several coins: xelis, monero"), "{error}");
+    }
+
+    #[test]
+    fn an_unknown_coin_never_falls_back_to_the_default() {
+        let option = CoinOption::new(Some("monero"), "");
+        assert!(!option.is_default(Access::Ordinary));
+        let error = select(&option, 1, Access::Ordinary).unwrap_err();
+        assert!(error.ends_with("the pool has xelis"), "{error}");
+    }
+}

@@ -1,0 +1,233 @@
+//! The coins that this binary supports.
+//!
+//! The rest of the node knows a coin only as a [`CoinKind`] and, once it is connected, as a [`Chain`].
+//! To add a coin, implement both in a module here and list it in `built_in_coins`.
+
+mod monero;
+mod peers;
+mod xelis;
+
+use std::fmt::Debug;
+use std::sync::{Arc, LazyLock, OnceLock};
+
+use prometheus::Registry;
+use raftpool_api::dto::node::Daemon;
+use raftpool_api::{Condition, TemplateFacts};
+use raftpool_coin::Addresses;
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::{Coin, CoinParams};
+use raftpool_payout::{PayoutService, StepHook};
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumServer};
+
+use crate::config::{CoinConfig, ConfigError};
+use crate::doctor::Finding;
+use monero::Monero;
+use xelis::Xelis;
+
+pub use peers::{AskPeers, CoinPeers};
+// Only the default coin is a witness of the time, and accepts miners on the API's listener.
+pub(crate) use xelis::{ChainClock, GetworkDoor, getwork_router};
+
+static BUILT_IN: LazyLock<Vec<Box<dyn CoinKind>>> = LazyLock::new(built_in_coins);
+static SIMULATED: OnceLock<Xelis> = OnceLock::new();
+
+/// The default coin comes first.
+fn built_in_coins() -> Vec<Box<dyn CoinKind>> {
+    vec![
+        Box::new(Xelis::new(Coin::default(), "")),
+        Box::new(Monero::default()),
+    ]
+}
+
+/// Every supported coin, beginning with the default coin.
+pub fn all() -> impl Iterator<Item = &'static dyn CoinKind> {
+    let simulated = SIMULATED.get().map(|kind| kind as &'static dyn CoinKind);
+    built_in().chain(simulated)
+}
+
+/// The coins of the released binary.
+pub(crate) fn built_in() -> impl Iterator<Item = &'static dyn CoinKind> {
+    BUILT_IN.iter().map(|kind| &**kind)
+}
+
+/// The coin that the top-level configuration sections and the paths without a coin refer to.
+pub fn default_coin() -> &'static dyn CoinKind {
+    &*BUILT_IN[0]
+}
+
+/// The coin with exactly this name.
+pub fn find(name: &str) -> Option<&'static dyn CoinKind> {
+    all().find(|kind| kind.coin().name == name)
+}
+
+/// Adds a coin that runs on a second XELIS network, for tests of pools with several coins. `defaults` is
+/// as in [`CoinKind::defaults`]. Only the first call has an effect.
+pub fn register_simulated(coin: Coin, defaults: &'static str) {
+    SIMULATED.get_or_init(|| Xelis::new(coin, defaults));
+}
+
+/// A supported coin. A `network` argument is a name that [`CoinKind::network`] has returned.
+pub trait CoinKind: Debug + Send + Sync + 'static {
+    /// The definition with which the coin is added to a ledger.
+    fn coin(&self) -> &Coin;
+
+    /// A TOML document with the defaults that differ from those of the top-level sections. It sets at
+    /// least `stratum.listen`, `settings.payout_threshold_atomic` and `settings.payout_payees_max`. Defaults
+    /// for `[wallet]` and `[price]` apply only if the section is present.
+    fn defaults(&self) -> &'static str;
+
+    /// The JSON schema of `[coins.NAME.options]`, if the coin has keys of its own; see
+    /// [`CoinConfig::options`].
+    fn options_schema(&self) -> Option<serde_json::Value> {
+        None
+    }
+
+    /// The ledger's name of a network (mainnet, testnet, stagenet or devnet), given the operator's name
+    /// for it in lower case.
+    ///
+    /// # Errors
+    /// A message that lists the valid names.
+    fn network(&self, name: &str) -> Result<String, String>;
+
+    /// The canonical form of an address that receives block rewards.
+    ///
+    /// # Errors
+    /// When blocks cannot pay to it.
+    fn pool_address(&self, network: &str, text: &str) -> Result<String, String>;
+
+    /// The parser for miners' addresses.
+    ///
+    /// # Errors
+    /// When the coin has no such network.
+    fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String>;
+
+    /// How the wallet's history lists transfers to a canonical address.
+    fn recipient(&self, _network: &str, address: &str) -> Recipient {
+        Recipient::plain(address)
+    }
+
+    /// The constants of the chain.
+    fn constants(&self, network: &str) -> ChainConstants;
+
+    /// Validates what only this coin can judge, such as URLs and options, without contacting anything.
+    ///
+    /// # Errors
+    /// The first invalid value, with its key relative to the coin's section.
+    fn check(&self, config: &CoinConfig) -> Result<(), ConfigError>;
+
+    /// Fails if a configured daemon is on another network. An unreachable daemon is not an error.
+    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>>;
+
+    /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
+    /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
+    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
+
+    /// Begins to follow the chain, without waiting for a daemon. A node without the coin's section has
+    /// no daemon URLs and no wallet, and relies on its peers.
+    ///
+    /// # Errors
+    /// When a client cannot be created.
+    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>>;
+}
+
+/// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.
+pub trait Chain: Send + Sync + 'static {
+    /// Starts the mining server. It may be called again after a failure.
+    fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
+
+    /// Starts the payout service.
+    ///
+    /// # Errors
+    /// When its configuration is invalid.
+    fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService>;
+
+    /// The state of this node's own daemons, from memory.
+    fn daemons(&self) -> Vec<Daemon>;
+
+    /// The latest block template, from memory.
+    fn template(&self) -> Option<TemplateFacts>;
+
+    /// Further readiness conditions, such as a running hasher, from memory. While one that is not a
+    /// hint is unmet, the node reports that it does not serve this coin's miners.
+    fn conditions(&self) -> Vec<Condition> {
+        Vec::new()
+    }
+
+    /// Handles a `Daemon`, `Wallet` or `Opaque` request that `from_node`, an authenticated member, sent
+    /// through its [`CoinPeers`]. It uses only this node's own daemons and wallet. An error means that
+    /// nothing was executed.
+    fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>>;
+}
+
+/// The recipient of a transfer in a wallet's history.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Recipient {
+    /// The address, without any data that it was integrated with.
+    pub address: String,
+    /// That data, as JSON text.
+    pub data: Option<String>,
+}
+
+impl Recipient {
+    /// An address without data.
+    pub fn plain(address: &str) -> Self {
+        Self {
+            address: address.to_owned(),
+            data: None,
+        }
+    }
+}
+
+/// What does not change about a chain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ChainConstants {
+    /// The prefix of its addresses, without the colon; empty if there is none.
+    pub address_prefix: &'static str,
+    /// The target interval between blocks.
+    pub block_time_ms: u64,
+    /// The depth at which a block is final.
+    pub stability_heights: u64,
+    /// The proof of work, as Miningcore names it.
+    pub algorithm: &'static str,
+    /// The coin family, as Miningcore names it.
+    pub family: &'static str,
+}
+
+/// The arguments of [`CoinKind::connect`].
+pub struct ChainParts {
+    /// The coin's configuration, with its secrets.
+    pub config: CoinConfig,
+    /// The coin's parameters in the ledger.
+    pub params: CoinParams,
+    /// The coin's ledger, against which peers' wallet requests are checked.
+    pub cluster: Arc<dyn Cluster>,
+    /// The same coin on the other nodes.
+    pub peers: Arc<CoinPeers>,
+}
+
+/// The arguments of [`Chain::start_mining`].
+pub struct MiningParts {
+    /// The coin's `[stratum]` section.
+    pub config: StratumConfig,
+    /// This process.
+    pub identity: NodeIdentity,
+    /// The coin's ledger.
+    pub cluster: Arc<dyn Cluster>,
+    /// The registry for the server's metrics.
+    pub registry: Registry,
+}
+
+/// The arguments of [`Chain::start_payouts`].
+pub struct PayingParts {
+    /// The coin's ledger.
+    pub cluster: Arc<dyn Cluster>,
+    /// The registry for the service's metrics.
+    pub registry: Registry,
+    /// Called at each step of a payout, in tests.
+    pub step_hook: Option<StepHook>,
+    /// Whether a test forbids the use of other nodes' wallets.
+    pub hides_peer_wallets: bool,
+}

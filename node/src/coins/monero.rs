@@ -1,0 +1,99 @@
+//! Monero: its networks, addresses and configuration. `chain.rs` runs it.
+
+mod chain;
+mod config;
+mod doctor;
+mod peers;
+
+use std::sync::Arc;
+
+use anyhow::ensure;
+use raftpool_coin::Addresses;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::Coin;
+use raftpool_monero_chain::{MoneroAddresses, TARGET_BLOCK_TIME};
+use raftpool_monero_payout::BLOCK_STABILITY_BLOCKS;
+use schemars::schema_for;
+
+use super::{Chain, ChainConstants, ChainParts, CoinKind};
+use crate::config::{CoinConfig, ConfigError};
+use crate::doctor::Finding;
+use chain::MoneroChain;
+use config::{Options, parse_network};
+
+#[derive(Debug)]
+pub(super) struct Monero(Coin);
+
+impl Default for Monero {
+    fn default() -> Self {
+        Self(raftpool_monero_chain::coin())
+    }
+}
+
+impl CoinKind for Monero {
+    fn coin(&self) -> &Coin {
+        &self.0
+    }
+
+    fn defaults(&self) -> &'static str {
+        config::DEFAULTS
+    }
+
+    fn options_schema(&self) -> Option<serde_json::Value> {
+        Some(schema_for!(Options).to_value())
+    }
+
+    fn network(&self, name: &str) -> Result<String, String> {
+        Ok(config::ledger_name(parse_network(name)?).to_owned())
+    }
+
+    fn pool_address(&self, network: &str, text: &str) -> Result<String, String> {
+        Ok(config::parse_pool_address(text, parse_network(network)?)?.to_string())
+    }
+
+    fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String> {
+        Ok(Arc::new(MoneroAddresses::new(parse_network(network)?)))
+    }
+
+    fn constants(&self, _: &str) -> ChainConstants {
+        ChainConstants {
+            address_prefix: "",
+            block_time_ms: TARGET_BLOCK_TIME.as_secs() * 1_000,
+            stability_heights: BLOCK_STABILITY_BLOCKS,
+            algorithm: "RandomX",
+            family: "cryptonote",
+        }
+    }
+
+    fn check(&self, config: &CoinConfig) -> Result<(), ConfigError> {
+        config::check(config)
+    }
+
+    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>> {
+        Box::pin(reject_wrong_network(config))
+    }
+
+    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
+        Box::pin(doctor::examine(config))
+    }
+
+    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>> {
+        Ok(Arc::new(MoneroChain::connect(parts)?))
+    }
+}
+
+async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
+    let (network, daemons) = (config::network_of(config)?, config::daemons(config)?);
+    for daemon in daemons {
+        match daemon.info().await {
+            Ok(info) => ensure!(
+                info.network == network,
+                "daemon {} is on {}, but the pool is on {network}",
+                daemon.name(),
+                info.network
+            ),
+            Err(error) => tracing::warn!(%error, "daemon is not responding yet"),
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,187 @@
+//! `[coins.monero]`: its defaults, options and checks, and the clients that it describes.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_monero_chain::{Address, AddressKind, Daemon, HttpTransport, Login, Network, Wallet};
+use raftpool_randomx::Mode;
+use raftpool_stratum::Protocol;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::config::{CoinConfig, ConfigError, read_secret, word};
+
+/// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block on an
+/// old tip earns nothing, so there is no grace.
+pub(super) const DEFAULTS: &str = r#"
+[daemon]
+timeout_ms = 10000
+template_poll_ms = 250
+[wallet]
+timeout_ms = 120000
+[stratum]
+listen = ["0.0.0.0:3333"]
+target_share_interval_ms = 30000
+grace_heights = 0
+unverified_shares_per_ip_max = 64
+[payout]
+resend_interval_ms = 60000
+[settings]
+payout_threshold_atomic = 10000000000
+payout_payees_max = 15
+"#;
+
+/// The ledger's name for every private network.
+const REGTEST_IN_LEDGER: &str = "devnet";
+const DAEMON_PASSWORD_KEY: &str = "options.daemon_password_file";
+
+/// Keys that only Monero has.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct Options {
+    /// How shares are hashed: "fast" needs 2.3 GiB of memory, "light" needs 256 MiB and is nine times
+    /// slower, and "auto" uses fast mode while enough memory is available.
+    #[serde(deserialize_with = "word")]
+    pub(super) randomx_mode: RandomxMode,
+    /// Username of the daemons' `--rpc-login`. It applies to every URL in `daemon.urls`.
+    daemon_username: Option<String>,
+    /// File containing the daemons' RPC password. Must be set together with `daemon_username`.
+    daemon_password_file: Option<PathBuf>,
+}
+
+/// How much memory the hasher trades for speed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum RandomxMode {
+    #[default]
+    Auto,
+    Light,
+    Fast,
+}
+
+impl From<RandomxMode> for Mode {
+    fn from(mode: RandomxMode) -> Self {
+        match mode {
+            RandomxMode::Auto => Self::Auto,
+            RandomxMode::Light => Self::Light,
+            RandomxMode::Fast => Self::Fast,
+        }
+    }
+}
+
+/// Accepts the operator's and the ledger's names.
+pub(super) fn parse_network(name: &str) -> Result<Network, String> {
+    match name {
+        REGTEST_IN_LEDGER => Ok(Network::Regtest),
+        _ => name.parse::<Network>().map_err(|error| error.to_string()),
+    }
+}
+
+pub(super) fn ledger_name(network: Network) -> &'static str {
+    match network {
+        Network::Regtest => REGTEST_IN_LEDGER,
+        _ => network.name(),
+    }
+}
+
+pub(super) fn parse_pool_address(text: &str, network: Network) -> Result<Address, String> {
+    let address = Address::parse(text, network).map_err(|error| error.to_string())?;
+    match address.kind() {
+        AddressKind::Standard => Ok(address),
+        _ => Err(
+            "blocks cannot pay a subaddress or an integrated address: use the wallet's primary \
+             address"
+                .into(),
+        ),
+    }
+}
+
+pub(super) fn network_of(config: &CoinConfig) -> Result<Network, ConfigError> {
+    parse_network(&config.sections.pool.network)
+        .map_err(|problem| ConfigError::value("pool.network", problem))
+}
+
+pub(super) fn pool_address_of(config: &CoinConfig) -> Result<Address, ConfigError> {
+    parse_pool_address(&config.sections.pool.address, network_of(config)?)
+        .map_err(|problem| ConfigError::value("pool.address", problem))
+}
+
+/// Validates the section without reading its secrets.
+pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
+    let (sections, options) = (&config.sections, config.options::<Options>()?);
+    let listeners = sections.stratum.listeners()?;
+    let mut wallets = sections.wallet.iter();
+    let rules = [
+        (
+            listeners.iter().all(|it| it.speaks == Protocol::STRATUM),
+            "stratum.listener.dialect",
+            "Monero miners support only \"stratum\"",
+        ),
+        (
+            options.daemon_username.is_some() == options.daemon_password_file.is_some(),
+            DAEMON_PASSWORD_KEY,
+            "must be set together with `daemon_username`",
+        ),
+        (
+            sections.daemon.peers_needed.is_none(),
+            "daemon.peers_needed",
+            "not supported for Monero: a daemon needs peers on every network except regtest",
+        ),
+        (
+            wallets.all(|wallet| wallet.daemon_urls.is_empty()),
+            "wallet.daemon_urls",
+            "not supported for Monero: the wallet reconnects to its own --daemon-address",
+        ),
+    ];
+    if let Some((_, key, problem)) = rules.into_iter().find(|(holds, ..)| !holds) {
+        return Err(ConfigError::value(key, problem));
+    }
+    daemons_with(config, login(options.daemon_username, None))?;
+    wallet(config, None).map(drop)
+}
+
+/// The node's own daemons. This reads their password.
+pub(super) fn daemons(config: &CoinConfig) -> Result<Vec<Daemon>, ConfigError> {
+    let options = config.options::<Options>()?;
+    let file = options.daemon_password_file.as_deref();
+    let password = file.map(|file| read_secret(DAEMON_PASSWORD_KEY, file));
+    daemons_with(
+        config,
+        login(options.daemon_username, password.transpose()?),
+    )
+}
+
+/// The node's own wallet, if it has one.
+pub(super) fn wallet(
+    config: &CoinConfig,
+    password: Option<String>,
+) -> Result<Option<Wallet>, ConfigError> {
+    let Some(section) = &config.sections.wallet else {
+        return Ok(None);
+    };
+    let login = login(section.username.clone(), password);
+    let timeout = Duration::from_millis(section.timeout_ms);
+    let transport = HttpTransport::new(&section.url, login, timeout)
+        .map_err(|error| ConfigError::value("wallet.url", error))?;
+    Ok(Some(Wallet::new(Arc::new(transport), network_of(config)?)))
+}
+
+fn daemons_with(config: &CoinConfig, login: Option<Login>) -> Result<Vec<Daemon>, ConfigError> {
+    let section = &config.sections.daemon;
+    let timeout = Duration::from_millis(section.timeout_ms);
+    let mut daemons = Vec::new();
+    for url in &section.urls {
+        let transport = HttpTransport::new(url, login.clone(), timeout)
+            .map_err(|error| ConfigError::value("daemon.urls", error))?;
+        daemons.push(Daemon::new(Arc::new(transport)));
+    }
+    Ok(daemons)
+}
+
+fn login(username: Option<String>, password: Option<String>) -> Option<Login> {
+    Some(Login {
+        username: username?,
+        password: password.unwrap_or_default(),
+    })
+}

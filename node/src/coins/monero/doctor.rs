@@ -1,0 +1,135 @@
+//! The checks of `raftpool doctor` for Monero's daemons and wallet.
+
+use raftpool_monero_chain::daemon::Info;
+use raftpool_monero_chain::daemon_set::{Health, MemberStatus};
+use raftpool_monero_chain::wallet::code::NOT_OPEN;
+use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
+
+use super::config;
+use crate::config::{CoinConfig, ConfigError};
+use crate::doctor::{Finding, chain_of};
+
+/// Blocks that the wallet may be behind the daemons.
+const BEHIND_MAX: u64 = 10;
+
+pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
+    let (daemons, address) = match daemons_and_address(config) {
+        Ok(found) => found,
+        Err(error) => return vec![unreadable("daemon", error)],
+    };
+    daemons.poll().await;
+    let mut findings = Vec::new();
+    for member in daemons.statuses() {
+        findings.push(match (&member.health, &member.info) {
+            (Health::Healthy, Some(info)) => healthy(&member.daemon, info, &address).await,
+            _ => unhealthy(&member),
+        });
+    }
+    let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
+    let password = config.read_wallet_password();
+    match password.and_then(|password| config::wallet(config, password)) {
+        Ok(Some(client)) => {
+            let examined = wallet(&client, &address, tip).await;
+            findings.push(examined.unwrap_or_else(|error| unusable_wallet(&error)));
+        }
+        Ok(None) => {}
+        Err(error) => findings.push(unreadable("wallet", error)),
+    }
+    let section = config.sections.wallet.as_ref();
+    if section.is_some_and(|it| it.username.is_none() && !it.url.contains('@')) {
+        findings.push(Finding::warning(
+            "wallet",
+            "no login is configured, so anyone who can reach the wallet may be able to spend from it",
+            "start the wallet with --rpc-login, and set `username` and `password_file`",
+        ));
+    }
+    findings
+}
+
+fn daemons_and_address(config: &CoinConfig) -> Result<(DaemonSet, Address), ConfigError> {
+    let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?);
+    Ok((daemons, config::pool_address_of(config)?))
+}
+
+fn unreadable(subject: &str, error: ConfigError) -> Finding {
+    let advice = "write the RPC password to that file, and run this command as a user who can \
+                  read it";
+    Finding::problem(subject, chain_of(error), advice)
+}
+
+async fn healthy(daemon: &Daemon, info: &Info, address: &Address) -> Finding {
+    if let Err(error) = daemon.block_template(address).await {
+        let advice = match error.unsupported_fork() {
+            Some(_) => "the network has forked; upgrade Raftpool (docs/monero.md)",
+            None => "check the daemon's log and version",
+        };
+        return Finding::problem("daemon", error.to_string(), advice);
+    }
+    let seen = format!("{}: height {}", daemon.name(), info.tip_height);
+    match info.peers {
+        Some(peers) => {
+            let seen = format!("{seen}, version {}, {peers} peers", info.version);
+            Finding::fine("daemon", seen)
+        }
+        None => Finding::warning(
+            "daemon",
+            format!("{seen}, restricted RPC: the pool cannot tell whether it has peers"),
+            "use the daemon's unrestricted RPC port, on a private network",
+        ),
+    }
+}
+
+fn unhealthy(member: &MemberStatus) -> Finding {
+    let advice = match member.health {
+        Health::WrongNetwork(_) => "start the daemon on the pool's network, or correct `urls`",
+        Health::NotSynchronized | Health::Lagging(_) => {
+            "wait for the daemon to sync, or check its log"
+        }
+        Health::NoPeers => "upgrade the daemon if the network has forked, or let it reach peers",
+        _ => {
+            "start the daemon, or correct `urls`; `daemon_username` and `daemon_password_file` in \
+             [coins.monero.options] must match its --rpc-login"
+        }
+    };
+    let seen = format!("{} {}", member.daemon.name(), member.health);
+    Finding::problem("daemon", seen, advice)
+}
+
+async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Finding, ChainError> {
+    let (name, address) = (client.name(), client.address().await?);
+    if address != *pool {
+        let seen = format!("the wallet at {name} has address {address}, which is not the pool's");
+        let advice = "open the pool's wallet, or restore it from its seed; the pool's address \
+                      cannot change once the coin is added";
+        return Ok(Finding::problem("wallet", seen, advice));
+    }
+    let currency = raftpool_monero_chain::coin().params.currency;
+    let balance = client.balance().await?;
+    let seen = format!(
+        "{name}: {}, of which {} is unlocked",
+        currency.amount(balance.total_atomic),
+        currency.amount(balance.unlocked_atomic)
+    );
+    let scanned = client.tip_height().await?;
+    let behind = tip.map_or(0, |tip| tip.saturating_sub(scanned));
+    Ok(match behind > BEHIND_MAX {
+        true => Finding::warning(
+            "wallet",
+            format!("{seen}, as of {behind} blocks ago"),
+            "wait for the wallet to sync, or check its --daemon-address; until then it sends no \
+             payouts",
+        ),
+        false => Finding::fine("wallet", seen),
+    })
+}
+
+fn unusable_wallet(error: &ChainError) -> Finding {
+    let advice = match error.code() {
+        Some(NOT_OPEN) => "start monero-wallet-rpc with --wallet-file and the pool's wallet",
+        _ => {
+            "start monero-wallet-rpc, or correct [coins.monero.wallet]: the username and password \
+             must match its --rpc-login"
+        }
+    };
+    Finding::problem("wallet", error.to_string(), advice)
+}

@@ -1,0 +1,174 @@
+//! Requests to the same coin on other nodes.
+//!
+//! A request for a coin other than the default one is wrapped in a `CoinMessage`. A release without
+//! coins rejects that request type, whereas it would ignore a mere field and run the request on XELIS.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use prost::Message;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::CoinId;
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_proto::node::{CoinMessage, NodeRequest, NodeResponse};
+use raftpool_raft::{AskError, RaftNode};
+
+/// The transport to the other nodes, as a trait so that tests need no network.
+pub trait AskPeers: Send + Sync + 'static {
+    /// Sends an encoded `NodeRequest` to a node and waits for the encoded `NodeResponse`, no
+    /// longer than `timeout`.
+    fn ask(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Bytes, AskError>>;
+
+    /// The ids of all other members as of now; empty in a node that runs alone.
+    fn other_members(&self) -> Vec<u64>;
+}
+
+impl AskPeers for RaftNode {
+    fn ask(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Bytes, AskError>> {
+        Box::pin(RaftNode::ask(self, node_id, request, timeout))
+    }
+
+    fn other_members(&self) -> Vec<u64> {
+        RaftNode::other_members(self)
+    }
+}
+
+/// A transport whose requests reach one coin's [`Chain::respond`](super::Chain::respond).
+pub struct CoinPeers {
+    nodes: Arc<dyn AskPeers>,
+    coin: CoinId,
+}
+
+impl CoinPeers {
+    /// The transport of `coin`, given the node's own.
+    pub fn new(nodes: Arc<dyn AskPeers>, coin: CoinId) -> Self {
+        Self { nodes, coin }
+    }
+
+    /// Sends a request in the coin's own encoding, and returns the response in that encoding.
+    ///
+    /// # Errors
+    /// [`AskError::NoAnswer`] if the request may have been executed; any other error if it was not.
+    pub async fn ask_opaque(
+        &self,
+        node_id: u64,
+        request: Vec<u8>,
+        timeout: Duration,
+    ) -> Result<Vec<u8>, AskError> {
+        let request = encode(Request::Opaque(request));
+        match decode(self.ask(node_id, request, timeout).await?) {
+            Some(Response::Opaque(response)) => Ok(response),
+            _ => Err(mismatch()),
+        }
+    }
+}
+
+impl AskPeers for CoinPeers {
+    fn ask(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Bytes, AskError>> {
+        if self.coin.is_default() {
+            return self.nodes.ask(node_id, request, timeout);
+        }
+        let coin = self.coin.number();
+        let message = request.to_vec();
+        let request = encode(Request::Coin(CoinMessage { coin, message }));
+        Box::pin(async move {
+            match decode(self.nodes.ask(node_id, request, timeout).await?) {
+                Some(Response::Coin(response)) if response.coin == coin => {
+                    Ok(Bytes::from(response.message))
+                }
+                _ => Err(mismatch()),
+            }
+        })
+    }
+
+    fn other_members(&self) -> Vec<u64> {
+        self.nodes.other_members()
+    }
+}
+
+fn encode(request: Request) -> Bytes {
+    let request = Some(request);
+    Bytes::from(NodeRequest { request }.encode_to_vec())
+}
+
+fn decode(response: Bytes) -> Option<Response> {
+    NodeResponse::decode(response).ok()?.response
+}
+
+/// The peer responded, so it may have executed the request.
+fn mismatch() -> AskError {
+    AskError::NoAnswer("the response does not match the request".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use parking_lot::Mutex;
+
+    use super::*;
+
+    /// Records the request and returns a fixed response.
+    struct Peer {
+        response: Response,
+        request: Mutex<Option<Request>>,
+    }
+
+    impl AskPeers for Peer {
+        fn ask(&self, _: u64, sent: Bytes, _: Duration) -> BoxFuture<'_, Result<Bytes, AskError>> {
+            *self.request.lock() = NodeRequest::decode(sent).unwrap().request;
+            let response = Bytes::from(encoded(self.response.clone()));
+            Box::pin(async move { Ok(response) })
+        }
+
+        fn other_members(&self) -> Vec<u64> {
+            vec![2]
+        }
+    }
+
+    fn encoded(response: Response) -> Vec<u8> {
+        let response = Some(response);
+        NodeResponse { response }.encode_to_vec()
+    }
+
+    async fn exchange(coin: u32, response: Response) -> (Request, Result<Vec<u8>, AskError>) {
+        let request = Mutex::default();
+        let peer = Arc::new(Peer { response, request });
+        let peers = CoinPeers::new(peer.clone(), CoinId::new(coin));
+        let result = peers.ask_opaque(2, vec![1], Duration::ZERO).await;
+        let request = peer.request.lock().take().unwrap();
+        (request, result)
+    }
+
+    #[tokio::test]
+    async fn only_a_response_of_the_same_coin_is_accepted() {
+        let plain = Response::Opaque(vec![7]);
+        let of_coin = |coin| {
+            let message = encoded(plain.clone());
+            Response::Coin(CoinMessage { coin, message })
+        };
+        let unwrapped = (Request::Opaque(vec![1]), Ok(vec![7]));
+        assert_eq!(exchange(1, plain.clone()).await, unwrapped);
+
+        let (request, result) = exchange(2, of_coin(2)).await;
+        assert!(matches!(request, Request::Coin(sent) if sent.coin == 2));
+        assert_eq!(result, Ok(vec![7]));
+        assert_eq!(exchange(2, plain.clone()).await.1, Err(mismatch()));
+        assert_eq!(exchange(2, of_coin(3)).await.1, Err(mismatch()));
+    }
+}

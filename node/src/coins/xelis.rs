@@ -1,0 +1,160 @@
+//! XELIS: its networks, addresses and configuration. `chain.rs` runs it.
+
+mod chain;
+mod clock;
+mod daemons;
+mod doctor;
+mod wallets;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use raftpool_chain::{
+    Address, BLOCK_TIME_MS, ChainError, Daemon, DaemonClient, Network, STABLE_HEIGHTS, WalletClient,
+};
+use raftpool_coin::Addresses;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::Coin;
+use raftpool_xelis_mining::XelisAddresses;
+
+use super::{Chain, ChainConstants, ChainParts, CoinKind, Recipient};
+use crate::config::{CoinConfig, ConfigError};
+use crate::doctor::Finding;
+use chain::XelisChain;
+
+pub(crate) use clock::ChainClock;
+pub(crate) use raftpool_xelis_mining::{GetworkDoor, getwork_router};
+
+/// A coin on a XELIS network.
+#[derive(Debug)]
+pub(super) struct Xelis {
+    coin: Coin,
+    defaults: &'static str,
+}
+
+impl Xelis {
+    pub(super) fn new(coin: Coin, defaults: &'static str) -> Self {
+        Self { coin, defaults }
+    }
+}
+
+impl CoinKind for Xelis {
+    fn coin(&self) -> &Coin {
+        &self.coin
+    }
+
+    fn defaults(&self) -> &'static str {
+        self.defaults
+    }
+
+    fn network(&self, name: &str) -> Result<String, String> {
+        parse_network(name).map(|network| network.to_string())
+    }
+
+    fn pool_address(&self, network: &str, text: &str) -> Result<String, String> {
+        let address = Address::parse(text, parse_network(network)?);
+        Ok(address.map_err(|error| error.to_string())?.to_string())
+    }
+
+    fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String> {
+        Ok(Arc::new(XelisAddresses::new(parse_network(network)?)))
+    }
+
+    fn recipient(&self, network: &str, address: &str) -> Recipient {
+        split_integrated(network, address).unwrap_or_else(|| Recipient::plain(address))
+    }
+
+    fn constants(&self, network: &str) -> ChainConstants {
+        ChainConstants {
+            address_prefix: parse_network(network).map_or("", Network::prefix),
+            block_time_ms: BLOCK_TIME_MS,
+            stability_heights: STABLE_HEIGHTS,
+            algorithm: "XelisHash",
+            family: "xelis",
+        }
+    }
+
+    fn check(&self, config: &CoinConfig) -> Result<(), ConfigError> {
+        let (sections, timeout) = (&config.sections, Duration::from_secs(1));
+        let network = parse_network(&sections.pool.network)
+            .map_err(|problem| ConfigError::value("pool.network", problem))?;
+        for url in &sections.daemon.urls {
+            DaemonClient::new(url, network, timeout)
+                .map_err(|error| ConfigError::value("daemon.urls", error.with_causes()))?;
+        }
+        let Some(wallet) = &sections.wallet else {
+            return Ok(());
+        };
+        WalletClient::new(&wallet.url, "", "", network, timeout)
+            .map_err(|error| ConfigError::value("wallet.url", error.with_causes()))?;
+        match wallet.username {
+            Some(_) => Ok(()),
+            None => Err(ConfigError::value(
+                "wallet.username",
+                "must be set, with `password_file`, because the wallet requires authentication",
+            )),
+        }
+    }
+
+    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>> {
+        Box::pin(reject_wrong_network(config))
+    }
+
+    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
+        Box::pin(doctor::examine(config))
+    }
+
+    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>> {
+        Ok(Arc::new(XelisChain::connect(parts)?))
+    }
+}
+
+fn parse_network(name: &str) -> Result<Network, String> {
+    name.parse().map_err(|_| {
+        format!("invalid network `{name}`: expected mainnet, testnet, stagenet or devnet")
+    })
+}
+
+/// `None` unless the text is an integrated address.
+fn split_integrated(network: &str, text: &str) -> Option<Recipient> {
+    let network = parse_network(network).ok()?;
+    let address = Address::parse_payee(text, network).ok();
+    let address = address.filter(Address::is_integrated)?;
+    let plain = Address::from_key(*address.public_key(), network).ok()?;
+    Some(Recipient {
+        address: plain.to_string(),
+        data: address.data_json().map(|data| data.to_string()),
+    })
+}
+
+fn network_of(config: &CoinConfig) -> anyhow::Result<Network> {
+    parse_network(&config.sections.pool.network).map_err(anyhow::Error::msg)
+}
+
+fn daemon_clients(config: &CoinConfig) -> anyhow::Result<Vec<Arc<dyn Daemon>>> {
+    let (section, network) = (&config.sections.daemon, network_of(config)?);
+    let timeout = Duration::from_millis(section.timeout_ms);
+    let mut daemons: Vec<Arc<dyn Daemon>> = Vec::new();
+    for url in &section.urls {
+        let client =
+            DaemonClient::new(url, network, timeout).with_context(|| config.key("daemon.urls"))?;
+        daemons.push(Arc::new(client));
+    }
+    Ok(daemons)
+}
+
+async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
+    let daemons = daemon_clients(config)?;
+    for daemon in daemons {
+        match daemon.info().await {
+            Ok(info) => tracing::info!(
+                daemon = daemon.name(), network = %info.network, height = info.height,
+                version = info.version, "connected to the chain"
+            ),
+            Err(error @ ChainError::WrongNetwork { .. }) => return Err(error.into()),
+            Err(error) => tracing::warn!(%error, "daemon is not responding yet"),
+        }
+    }
+    Ok(())
+}

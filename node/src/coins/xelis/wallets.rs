@@ -1,0 +1,20 @@
+//! The wallets of every node, for the leader.
+//!
+//! [`peer_wallets`] presents each other member's wallet as a [`raftpool_chain::Wallet`].
+//! [`WalletServer`] is the other end. It signs only the open payout of its own ledger, and only for the
+//! leader, so a node gains no power over a wallet that it does not have through the ledger already.
+
+mod peer;
+mod server;
+
+pub(in crate::coins) use peer::peer_wallets;
+pub(in crate::coins) use server::WalletServer;
+
+use raftpool_proto::node::WalletTransfer;
+
+fn on_wire(address: &str, amount_atomic: u64) -> WalletTransfer {
+    WalletTransfer {
+        address: address.to_owned(),
+        amount_atomic,
+    }
+}

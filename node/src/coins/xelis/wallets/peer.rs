@@ -1,0 +1,204 @@
+//! Another node's wallet, as if it were this node's.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use prost::Message;
+use raftpool_chain::{
+    BoxFuture, BuiltTransaction, ChainError, Hash, Transfer, Wallet, WalletSpend,
+};
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_proto::node::wallet_request::Call;
+use raftpool_proto::node::wallet_response::Answer;
+use raftpool_proto::node::{
+    NodeRequest, NodeResponse, Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletTransfer,
+    WalletTransfers,
+};
+use raftpool_xelis_payout::PeerWallets;
+
+use super::on_wire;
+use crate::coins::AskPeers;
+
+/// For a call that the wallet answers from memory.
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
+/// For an estimate or a build, which take seconds for 255 payees.
+const BUILD_TIMEOUT: Duration = Duration::from_secs(60);
+/// The JSON-RPC code of the wallet's rejections.
+const REJECTED: i64 = -32004;
+
+/// The wallets of whoever the other members are at the time.
+pub(in crate::coins) fn peer_wallets(peers: Arc<dyn AskPeers>) -> PeerWallets {
+    Arc::new(move || {
+        let wallet = |node_id| -> Arc<dyn Wallet> {
+            let peers = peers.clone();
+            Arc::new(PeerWallet { node_id, peers })
+        };
+        peers.other_members().into_iter().map(wallet).collect()
+    })
+}
+
+struct PeerWallet {
+    node_id: u64,
+    peers: Arc<dyn AskPeers>,
+}
+
+impl PeerWallet {
+    /// `read` returns none for a response of the wrong kind.
+    fn call<T: 'static>(
+        &self,
+        method: &'static str,
+        call: Call,
+        read: fn(Answer) -> Option<T>,
+    ) -> BoxFuture<'_, Result<T, ChainError>> {
+        let timeout = match call {
+            Call::Build(_) | Call::EstimateFee(_) => BUILD_TIMEOUT,
+            _ => READ_TIMEOUT,
+        };
+        let request = NodeRequest {
+            request: Some(Request::Wallet(WalletRequest { call: Some(call) })),
+        };
+        Box::pin(async move {
+            let request = request.encode_to_vec().into();
+            let response = self.peers.ask(self.node_id, request, timeout).await;
+            let response = response.map_err(|error| self.failed(method, &error.to_string()))?;
+            let answer = match NodeResponse::decode(response).map(|decoded| decoded.response) {
+                Ok(Some(Response::Wallet(response))) => response.answer,
+                _ => None,
+            };
+            if let Some(Answer::Rejected(rejection)) = answer {
+                return Err(ChainError::Rpc {
+                    endpoint: self.name(),
+                    method,
+                    code: REJECTED,
+                    kind: rejection.kind,
+                    message: rejection.message,
+                });
+            }
+            let unreadable = || self.failed(method, "cannot decode the response");
+            answer.and_then(read).ok_or_else(unreadable)
+        })
+    }
+
+    fn failed(&self, method: &'static str, problem: &str) -> ChainError {
+        ChainError::OtherNode {
+            endpoint: self.name(),
+            method,
+            problem: problem.to_owned(),
+            // Nothing that a wallet does here has an effect before it is in the ledger.
+            is_ambiguous: false,
+        }
+    }
+
+    fn only_local<T: Send + 'static>(
+        &self,
+        method: &'static str,
+    ) -> BoxFuture<'_, Result<T, ChainError>> {
+        let error = self.failed(method, "only the wallet's own node can make this request");
+        Box::pin(std::future::ready(Err(error)))
+    }
+}
+
+impl Wallet for PeerWallet {
+    fn name(&self) -> String {
+        format!("the wallet of node {}", self.node_id)
+    }
+
+    fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
+        self.call(
+            "get_address",
+            Call::Address(Nothing {}),
+            |answer| match answer {
+                Answer::Address(address) => Some(address),
+                _ => None,
+            },
+        )
+    }
+
+    fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>> {
+        self.call(
+            "is_online",
+            Call::IsOnline(Nothing {}),
+            |answer| match answer {
+                Answer::IsOnline(is_online) => Some(is_online),
+                _ => None,
+            },
+        )
+    }
+
+    fn reconnect(&self) -> BoxFuture<'_, Result<(), ChainError>> {
+        self.only_local("set_online_mode")
+    }
+
+    fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
+        self.call("get_topoheight", Call::Topoheight(Nothing {}), number)
+    }
+
+    fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
+        self.call("get_balance", Call::Balance(Nothing {}), number)
+    }
+
+    fn spends(&self, _: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
+        self.only_local("list_transactions")
+    }
+
+    fn estimate_fee_atomic<'a>(
+        &'a self,
+        transfers: &'a [Transfer],
+    ) -> BoxFuture<'a, Result<u64, ChainError>> {
+        let transfers = write(transfers);
+        let call = Call::EstimateFee(WalletTransfers { transfers });
+        self.call("estimate_fees", call, number)
+    }
+
+    fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {
+        let call = Call::ClearTransactionCache(Nothing {});
+        self.call("clear_tx_cache", call, |answer| {
+            matches!(answer, Answer::Done(_)).then_some(())
+        })
+    }
+
+    fn build<'a>(
+        &'a self,
+        transfers: &'a [Transfer],
+        nonce: u64,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>> {
+        let call = Call::Build(WalletBuild {
+            transfers: write(transfers),
+            nonce,
+            fee_atomic,
+        });
+        self.call("build_transaction", call, |answer| match answer {
+            Answer::Built(built) => read_built(built),
+            _ => None,
+        })
+    }
+}
+
+fn number(answer: Answer) -> Option<u64> {
+    match answer {
+        Answer::Number(number) => Some(number),
+        _ => None,
+    }
+}
+
+fn write(transfers: &[Transfer]) -> Vec<WalletTransfer> {
+    let one = |each: &Transfer| on_wire(each.destination.as_str(), each.amount_atomic);
+    transfers.iter().map(one).collect()
+}
+
+fn read_built(built: WalletBuilt) -> Option<BuiltTransaction> {
+    let transfers = built.transfers.into_iter();
+    Some(BuiltTransaction {
+        hash: Hash(built.hash[..].try_into().ok()?),
+        bytes: built.tx.to_vec(),
+        source: built.source,
+        nonce: built.nonce,
+        fee_atomic: built.fee_atomic,
+        transfers: transfers
+            .map(|each| (each.address, each.amount_atomic))
+            .collect(),
+        reference_topoheight: built.reference_topoheight,
+    })
+}

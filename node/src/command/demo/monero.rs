@@ -1,0 +1,229 @@
+//! The demo's Monero: the real daemon and wallet on a private chain, and a miner.
+//!
+//! One task alternates between other people's blocks and the miner's shares. Blocks come a hundred times
+//! as often as on mainnet, so an independent miner would lose many of its blocks in races.
+
+pub(super) mod view;
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, ensure};
+use raftpool_api::dto::cluster::MemberChange;
+use raftpool_monero_chain::Address;
+use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
+use raftpool_monero_mining::miner::Miner;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::network::{NODES, reserve_port, write};
+use crate::admin_client::AdminClient;
+
+/// The coin's name, and the name of its directory in the demo's.
+pub(super) const NAME: &str = "monero";
+/// The name of the miner's owner.
+pub(super) const MINER_NAME: &str = "carol";
+
+const PROGRAMS: [&str; 3] = ["monerod", "monero-wallet-rpc", "setpriv"];
+/// Shares have difficulty 1, so one in four is a block. Generating a block costs as many hashes.
+const NETWORK_DIFFICULTY: u64 = 4;
+/// A ring needs 16 unlocked outputs. These unlock before the pool's first block does.
+const RING_BLOCKS: u64 = 24;
+const BLOCKS_PER_SHARE: u32 = 3;
+const BLOCK_PAUSE: Duration = Duration::from_millis(700);
+const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Consecutive failures of the daemon after which the demo stops.
+const FAILURES_MAX: u32 = 10;
+const FINALIZE_DEADLINE: Duration = Duration::from_secs(60);
+const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The running chain. Dropping it kills the programs.
+pub(super) struct DemoMonero {
+    programs: Arc<Programs>,
+    /// Each node's port for miners.
+    stratum: Vec<SocketAddr>,
+    driver: JoinSet<anyhow::Error>,
+}
+
+struct Programs {
+    daemon: RegtestDaemon,
+    wallet: RegtestWallet,
+    directory: PathBuf,
+}
+
+pub(super) fn miner_address() -> Address {
+    regtest::address(1)
+}
+
+/// Fails with advice if a program is missing.
+pub(super) fn check_programs() -> anyhow::Result<()> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    for program in PROGRAMS {
+        ensure!(
+            std::env::split_paths(&path).any(|directory| directory.join(program).is_file()),
+            "cannot run Monero in the demo: {program} is not on the PATH; install the packages \
+             monero and util-linux, or run `make demo COINS=xelis,monero`"
+        );
+    }
+    Ok(())
+}
+
+/// A pool from an earlier release accepts a new coin only after its upgrade is finalized.
+pub(super) async fn allow_coins(client: &AdminClient) -> anyhow::Result<()> {
+    let deadline = Instant::now() + FINALIZE_DEADLINE;
+    loop {
+        let finalize = MemberChange::Finalize {
+            is_check: false,
+            reason: "demo setup".into(),
+        };
+        match client.change_members(finalize, |_| {}).await {
+            // The nodes may be electing a leader.
+            Err(_) if Instant::now() < deadline => sleep(Duration::from_millis(500)).await,
+            done => return done.context("cannot finalize the command version"),
+        }
+    }
+}
+
+impl DemoMonero {
+    /// Starts or resumes the chain and the wallet in the demo's directory.
+    pub(super) async fn start(demo_directory: &Path) -> anyhow::Result<Self> {
+        let directory = demo_directory.join(NAME);
+        let mut daemon = RegtestDaemon::start(&directory.join("daemon")).await?;
+        let missing = RING_BLOCKS.saturating_sub(daemon.client().info().await?.tip_height);
+        let (wallet_directory, others) = (directory.join("wallet"), regtest::address(0));
+        let (wallet, _) = tokio::try_join!(
+            RegtestWallet::start(&wallet_directory, &daemon),
+            daemon.generate(missing, &others)
+        )?;
+        daemon.restart_with_difficulty(NETWORK_DIFFICULTY).await?;
+        write(&directory.join("daemon-password"), &daemon.login().password)?;
+        write(&directory.join("wallet-password"), &wallet.login().password)?;
+        let mut stratum = Vec::new();
+        for _ in NODES {
+            let port = reserve_port(0).context("cannot find free ports")?;
+            stratum.push(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        }
+        Ok(Self {
+            programs: Arc::new(Programs {
+                daemon,
+                wallet,
+                directory,
+            }),
+            stratum,
+            driver: JoinSet::new(),
+        })
+    }
+
+    /// The coin's sections for the node at this position in [`NODES`]. All nodes share the programs.
+    pub(super) fn sections(&self, position: usize) -> String {
+        let Programs { daemon, wallet, .. } = &*self.programs;
+        format!(
+            r#"
+[coins.monero.pool]
+network = "regtest"
+address = "{address}"
+[coins.monero.daemon]
+urls = ["{daemon_url}"]
+[coins.monero.wallet]
+url = "{wallet_url}"
+username = "{wallet_username}"
+password_file = "../{NAME}/wallet-password"
+[coins.monero.options]
+randomx_mode = "light"
+daemon_username = "{daemon_username}"
+daemon_password_file = "../{NAME}/daemon-password"
+[coins.monero.stratum]
+listen = ["{stratum}"]
+starting_difficulty = 1
+minimum_difficulty = 1
+maximum_difficulty = 1
+verifier_threads = 1
+[coins.monero.payout]
+step_interval_ms = 1000
+resend_interval_ms = 5000
+retry_interval_ms = 3000
+[coins.monero.settings]
+payout_threshold_atomic = 1000000000000
+payout_interval_ms = 20000
+"#,
+            address = wallet.address(),
+            daemon_url = daemon.url(),
+            daemon_username = daemon.login().username,
+            wallet_url = wallet.url(),
+            wallet_username = wallet.login().username,
+            stratum = self.stratum[position],
+        )
+    }
+
+    pub(super) fn start_mining(&mut self) {
+        let (programs, pools) = (self.programs.clone(), self.stratum.clone());
+        self.driver.spawn(drive(programs, pools));
+    }
+
+    /// Fails once the chain has stopped.
+    pub(super) fn check(&mut self) -> anyhow::Result<()> {
+        match self.driver.try_join_next() {
+            Some(ended) => Err(ended?),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) async fn stop(mut self) {
+        self.driver.shutdown().await;
+        // If this fails, the wallet scans the chain again at its next start.
+        let _ = timeout(STORE_TIMEOUT, self.programs.wallet.client().store()).await;
+    }
+}
+
+/// Runs until the daemon fails.
+async fn drive(programs: Arc<Programs>, pools: Vec<SocketAddr>) -> anyhow::Error {
+    let (mut miner, mut turn, mut failures) = (None, 0_usize, 0);
+    loop {
+        let height = match advance(&programs).await {
+            Ok(height) => height,
+            Err(error) if failures >= FAILURES_MAX => {
+                let logs = programs.directory.display();
+                return error.context(format!("the Monero daemon failed; see its logs in {logs}"));
+            }
+            Err(_) => {
+                failures += 1;
+                continue;
+            }
+        };
+        failures = 0;
+        let mining = mine_share(miner.take(), pools[turn % pools.len()], height);
+        match timeout(SHARE_TIMEOUT, mining).await {
+            Ok(Ok(connected)) => miner = Some(connected),
+            // The node is starting, or was killed.
+            _ => turn += 1,
+        }
+    }
+}
+
+/// Generates other people's blocks, and returns the height of the next block.
+async fn advance(programs: &Programs) -> anyhow::Result<u64> {
+    let others = regtest::address(0);
+    for _ in 0..BLOCKS_PER_SHARE {
+        sleep(BLOCK_PAUSE).await;
+        programs.daemon.generate(1, &others).await?;
+    }
+    // By itself the wallet scans only every 20 seconds. The pool reports a wallet that fails.
+    let _ = programs.wallet.client().refresh().await;
+    Ok(programs.daemon.client().tip().await?.height + 1)
+}
+
+/// Every nonce is a share at difficulty 1, so only the node needs RandomX.
+async fn mine_share(miner: Option<Miner>, pool: SocketAddr, height: u64) -> anyhow::Result<Miner> {
+    let login = format!("{}.laptop", miner_address());
+    let mut miner = match miner {
+        Some(miner) => miner,
+        None => Miner::connect(pool, &login, None).await?,
+    };
+    while miner.job().height < height {
+        miner.next_job().await?;
+    }
+    miner.mine_share().await?;
+    Ok(miner)
+}

@@ -1,0 +1,54 @@
+//! The coin that receives an import.
+
+use std::sync::Arc;
+
+use raftpool_api::typed::without_blanks;
+use raftpool_coin::Addresses;
+
+use crate::coins::Recipient;
+use crate::config::CoinConfig;
+
+/// The rules that a coin has for imported rows.
+pub(super) struct Target {
+    config: CoinConfig,
+    addresses: Arc<dyn Addresses>,
+}
+
+impl Target {
+    pub(super) fn new(config: CoinConfig) -> anyhow::Result<Self> {
+        let addresses = config.kind.addresses(&config.sections.pool.network);
+        Ok(Self {
+            addresses: addresses.map_err(anyhow::Error::msg)?,
+            config,
+        })
+    }
+
+    /// The ledger's spelling of an address. Letter case is corrected only if the address is invalid as it
+    /// is written, because it is significant for some coins.
+    pub(super) fn canonical(&self, typed: &str) -> Result<String, String> {
+        let text = without_blanks(typed);
+        self.addresses.canonical(&text).or_else(|error| {
+            let corrected = self.addresses.canonical(&text.to_ascii_lowercase());
+            corrected.map_err(|_| error)
+        })
+    }
+
+    /// How the wallet's history lists transfers to a canonical address.
+    pub(super) fn recipient(&self, address: &str) -> Recipient {
+        let network = &self.config.sections.pool.network;
+        self.config.kind.recipient(network, address)
+    }
+
+    /// Whether transfers to a recipient arrive in the pool's own wallet.
+    pub(super) fn is_pool(&self, recipient: &Recipient) -> bool {
+        recipient.address == self.config.sections.pool.address
+    }
+
+    pub(super) fn supply_max_atomic(&self) -> u64 {
+        self.config.kind.coin().params.supply_max_atomic
+    }
+
+    pub(super) fn symbol(&self) -> &str {
+        self.config.kind.coin().params.currency.symbol()
+    }
+}

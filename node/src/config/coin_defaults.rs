@@ -1,0 +1,78 @@
+//! What a parsed file gets from its coins before it is deserialized: their defaults and their units.
+
+use raftpool_ledger::coin::{CoinParams, Currency};
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+use super::coins::{OPTIONAL_SECTIONS, kind_of_section};
+use super::document::{at, moved};
+
+/// Adds each coin's defaults to its section. An error has the byte offset of the coin's name.
+pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
+    let Some(DeValue::Table(coins)) = document.get_mut("coins").map(Spanned::get_mut) else {
+        return Ok(());
+    };
+    for (name, sections) in coins.iter_mut() {
+        let place = name.span().start;
+        let kind = kind_of_section(name.get_ref()).map_err(|message| (place, message))?;
+        let defaults = DeTable::parse(kind.defaults());
+        let defaults = defaults.map_err(|error| (place, error.message().to_owned()))?;
+        if let DeValue::Table(sections) = sections.get_mut() {
+            let mut defaults = defaults.into_inner();
+            for optional in OPTIONAL_SECTIONS {
+                if !sections.contains_key(optional) {
+                    defaults.remove(optional);
+                }
+            }
+            merge(sections, defaults, place);
+        }
+    }
+    Ok(())
+}
+
+/// The currency of amounts in a section, given as its path.
+pub(super) fn currency_in(sections: &[String]) -> Currency {
+    match sections {
+        [first, name, ..] if first == "coins" => currency_of(name),
+        _ => CoinParams::DEFAULT.currency,
+    }
+}
+
+/// The currency of the value that begins at a byte offset of the file.
+pub(super) fn currency_at(text: &str, place: usize) -> Currency {
+    let (document, _) = DeTable::parse_recoverable(text);
+    if let Some(DeValue::Table(coins)) = document.get_ref().get("coins").map(Spanned::get_ref) {
+        for (name, sections) in coins.iter() {
+            if has_value_at(sections, place) {
+                return currency_of(name.get_ref());
+            }
+        }
+    }
+    CoinParams::DEFAULT.currency
+}
+
+fn currency_of(name: &str) -> Currency {
+    let kind = crate::coins::find(name).unwrap_or_else(crate::coins::default_coin);
+    kind.coin().params.currency
+}
+
+fn has_value_at(value: &Spanned<DeValue<'_>>, place: usize) -> bool {
+    match value.get_ref() {
+        DeValue::Table(table) => table.iter().any(|(_, value)| has_value_at(value, place)),
+        _ => value.span().contains(&place),
+    }
+}
+
+fn merge<'t>(table: &mut DeTable<'t>, defaults: DeTable<'t>, place: usize) {
+    for (key, default) in defaults {
+        let (key, default) = (key.into_inner(), default.into_inner());
+        let name: &str = &key;
+        if !table.contains_key(name) {
+            table.insert(at(place, key), at(place, moved(default, place)));
+        } else if let Some(DeValue::Table(inner)) = table.get_mut(name).map(Spanned::get_mut)
+            && let DeValue::Table(defaults) = default
+        {
+            merge(inner, defaults, place);
+        }
+    }
+}

@@ -1,0 +1,307 @@
+//! `[coins.NAME]`, and the complete configuration of one coin, wherever its sections are.
+
+use std::path::PathBuf;
+
+use raftpool_api::dto::settings::SettingsSection;
+use raftpool_api::typed::trimmed;
+use raftpool_ledger::command::Settings;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value, json};
+
+use super::sections::require;
+use super::{
+    Config, ConfigError, DaemonSection, PayoutSection, PriceSection, PublicSection, RawConfig,
+    StratumSection, VerificationMode, WalletSection, forms,
+};
+use crate::coins::{self, CoinKind};
+
+/// Sections whose absence has a meaning, so a coin's defaults do not create them.
+pub(super) const OPTIONAL_SECTIONS: [&str; 2] = ["wallet", "price"];
+
+/// The sections that exist once per coin.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CoinSections {
+    /// The network and the pool's address.
+    pub pool: CoinPoolSection,
+    /// The coin's daemons.
+    pub daemon: DaemonSection,
+    /// The wallet that signs its payouts.
+    pub wallet: Option<WalletSection>,
+    /// Its mining server.
+    #[serde(default)]
+    pub stratum: StratumSection,
+    /// The timing of its payout service.
+    #[serde(default)]
+    pub payout: PayoutSection,
+    /// Its fees, windows and thresholds, with amounts in its own atomic unit.
+    #[serde(default)]
+    pub settings: SettingsSection,
+    /// Its price feed.
+    pub price: Option<PriceSection>,
+    /// Its explorer URLs, and overrides of `[public]`.
+    #[serde(default)]
+    pub public: PublicSection,
+    /// Keys that only this coin has; see [`CoinConfig::options`].
+    #[serde(default)]
+    pub options: toml::Table,
+}
+
+/// `[coins.NAME.pool]`
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CoinPoolSection {
+    /// The network; after validation, under its name in the ledger.
+    pub network: String,
+    /// The address that receives block rewards; after validation, in canonical form.
+    pub address: String,
+}
+
+/// The complete configuration of one coin.
+#[derive(Debug, Clone)]
+pub struct CoinConfig {
+    /// The coin.
+    pub kind: &'static dyn CoinKind,
+    /// Its sections, with defaults and inherited values filled in.
+    pub sections: CoinSections,
+    /// The wallet's password; `None` without a password file, or if secrets were not loaded.
+    pub wallet_password: Option<String>,
+}
+
+impl Config {
+    /// Every configured coin, beginning with the default coin.
+    pub fn coins(&self) -> Vec<CoinConfig> {
+        let mut all = self.raw.coin_configs();
+        for coin in &mut all {
+            coin.wallet_password = self.wallet_passwords.get(&coin.kind.coin().name).cloned();
+        }
+        all
+    }
+
+    /// The configuration of the coin with this name or symbol in any letter case, or of the default coin.
+    ///
+    /// # Errors
+    /// When the coin is unknown or has no section.
+    pub fn coin(&self, name: Option<&str>) -> Result<CoinConfig, ConfigError> {
+        let default = &coins::default_coin().coin().name;
+        let name = forms::name(name.unwrap_or(default.as_str()));
+        let is_named = |kind: &&'static dyn CoinKind| {
+            let coin = kind.coin();
+            coin.name == name || coin.params.currency.symbol().eq_ignore_ascii_case(&name)
+        };
+        let coin = coins::all().find(is_named).map(|kind| kind.coin());
+        let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown(&name)))?;
+        let mut configured = self.coins().into_iter();
+        let found = configured.find(|config| config.kind.coin() == coin);
+        let key = format!("coins.{}", coin.name);
+        found.ok_or_else(|| ConfigError::value(&key, "the section is missing"))
+    }
+}
+
+impl RawConfig {
+    /// The top-level sections, without the secrets.
+    pub(super) fn default_coin(&self) -> CoinConfig {
+        let sections = CoinSections {
+            pool: CoinPoolSection {
+                network: self.pool.network.to_string(),
+                address: self.pool.address.clone(),
+            },
+            daemon: self.daemon.clone(),
+            wallet: self.wallet.clone(),
+            stratum: self.stratum.clone(),
+            payout: self.payout.clone(),
+            settings: self.settings.clone(),
+            price: self.price.clone(),
+            public: self.public.clone(),
+            options: toml::Table::new(),
+        };
+        CoinConfig::new(coins::default_coin(), sections)
+    }
+
+    /// Every configured coin without its secrets, beginning with the default coin.
+    pub fn coin_configs(&self) -> Vec<CoinConfig> {
+        let others = self.coins.iter().filter_map(|(name, sections)| {
+            let mut sections = sections.clone();
+            sections.public = sections.public.inheriting(&self.public);
+            Some(CoinConfig::new(coins::find(name)?, sections))
+        });
+        std::iter::once(self.default_coin()).chain(others).collect()
+    }
+
+    /// The password file of every coin's wallet, with the key that names it.
+    pub(crate) fn wallet_password_files(&self) -> Vec<(String, PathBuf)> {
+        let files = self.coin_configs().into_iter().filter_map(|coin| {
+            let key = coin.key("wallet.password_file");
+            Some((key, coin.sections.wallet?.password_file?))
+        });
+        files.collect()
+    }
+
+    /// Brings each coin's network and address into the form that the ledger stores.
+    pub(super) fn normalize_coins(&mut self) -> Result<(), ConfigError> {
+        for (name, sections) in &mut self.coins {
+            let kind = kind_of_section(name).map_err(|it| ConfigError::value("coins", it))?;
+            normalize(kind, sections).map_err(|error| in_section(kind, error))?;
+        }
+        Ok(())
+    }
+}
+
+impl CoinConfig {
+    fn new(kind: &'static dyn CoinKind, sections: CoinSections) -> Self {
+        Self {
+            kind,
+            sections,
+            wallet_password: None,
+        }
+    }
+
+    /// The configuration of a node without the coin's section: the coin's defaults, the ledger's network
+    /// and address, and no daemons, wallet or listeners.
+    ///
+    /// # Errors
+    /// When the coin's defaults are invalid.
+    pub fn remote(kind: &'static dyn CoinKind, settings: &Settings) -> anyhow::Result<Self> {
+        let defaults: toml::Table = toml::from_str(kind.defaults())?;
+        let mut table = serde_json::to_value(defaults)?;
+        table["pool"] = json!({"network": settings.network, "address": settings.pool_address});
+        table["daemon"]["urls"] = json!([]);
+        table["stratum"]["listen"] = json!([]);
+        for section in OPTIONAL_SECTIONS {
+            table[section] = Value::Null;
+        }
+        Ok(Self::new(kind, serde_json::from_value(table)?))
+    }
+
+    /// The full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
+    pub fn key(&self, key: &str) -> String {
+        full_key(self.kind, key)
+    }
+
+    /// `[coins.NAME.options]` as the coin's own type, which should deny unknown fields.
+    ///
+    /// # Errors
+    /// When a key or value does not fit the type.
+    pub fn options<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
+        let options = toml::Value::Table(self.sections.options.clone());
+        T::deserialize(options).map_err(|error| {
+            ConfigError::value("options", error.to_string().trim().replace('\n', " "))
+        })
+    }
+
+    /// Reads the wallet's password from its file; `None` if there is no such file.
+    ///
+    /// # Errors
+    /// When the file cannot be read, or is not text.
+    pub fn read_wallet_password(&self) -> Result<Option<String>, ConfigError> {
+        let Some(wallet) = &self.sections.wallet else {
+            return Ok(None);
+        };
+        let password = wallet.read_password();
+        password.map_err(|error| in_section(self.kind, error))
+    }
+
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        let checked = self.check_sections();
+        checked.map_err(|error| in_section(self.kind, error))?;
+        self.ledger_settings().map(drop)
+    }
+
+    fn check_sections(&self) -> Result<(), ConfigError> {
+        let sections = &self.sections;
+        sections.daemon.check()?;
+        sections.wallet.iter().try_for_each(WalletSection::check)?;
+        require(
+            sections.options.is_empty() || self.kind.options_schema().is_some(),
+            "options",
+            "this coin has no options".into(),
+        )?;
+        self.kind.check(self)?;
+        require(
+            sections.payout.step_interval_ms > 0,
+            "payout.step_interval_ms",
+            "must be greater than 0".into(),
+        )?;
+        sections.stratum.check()?;
+        require(
+            sections.stratum.verification != VerificationMode::CostOnly
+                || sections.pool.network != "mainnet",
+            "stratum.verification",
+            "\"cost-only\" credits shares without proof of work and is not allowed on mainnet"
+                .into(),
+        )?;
+        sections.public.check()?;
+        sections.price.iter().try_for_each(PriceSection::check)
+    }
+}
+
+/// The coin of `[coins.NAME]`.
+pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, String> {
+    match coins::find(name) {
+        Some(kind) if kind.coin().params.id.is_default() => Err(format!(
+            "[coins.{name}] is not allowed: the top-level sections configure this coin"
+        )),
+        Some(kind) => Ok(kind),
+        None => Err(unknown(name)),
+    }
+}
+
+/// Adds the coin's section to the key of an error.
+pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
+    match error {
+        ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
+        ConfigError::Secret { key, path, source } => ConfigError::Secret {
+            key: full_key(kind, &key),
+            path,
+            source,
+        },
+        other => other,
+    }
+}
+
+/// The keys that `[coins]` adds, as a part of the configuration's schema. A support dump removes the value
+/// of any key that the schema lacks.
+pub(super) fn schema() -> Value {
+    let coin = |kind: &'static dyn CoinKind| {
+        let options = kind.options_schema().unwrap_or_else(|| json!({}));
+        let sections = json!({ "properties": { "options": options } });
+        (kind.coin().name.clone(), sections)
+    };
+    let coins: Map<String, Value> = coins::all().map(coin).collect();
+    json!({ "properties": { "coins": { "properties": coins } } })
+}
+
+fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), ConfigError> {
+    let pool = &mut sections.pool;
+    pool.network = kind
+        .network(&forms::name(&pool.network))
+        .map_err(|problem| ConfigError::value("pool.network", problem))?;
+    pool.address = kind
+        .pool_address(&pool.network, trimmed(&pool.address))
+        .map_err(|problem| ConfigError::value("pool.address", problem))?;
+    let public = &sections.public;
+    for (key, value) in [
+        ("public.node_name", &public.node_name),
+        ("public.region", &public.region),
+        ("public.api_url", &public.api_url),
+    ] {
+        let problem = "applies to the whole node; set it in [public]";
+        require(value.is_none(), key, problem.into())?;
+    }
+    Ok(())
+}
+
+fn full_key(kind: &dyn CoinKind, key: &str) -> String {
+    let coin = kind.coin();
+    match coin.params.id.is_default() {
+        true => key.to_owned(),
+        false => format!("coins.{}.{key}", coin.name),
+    }
+}
+
+fn unknown(name: &str) -> String {
+    let names: Vec<_> = coins::all().map(|kind| kind.coin().name.as_str()).collect();
+    let names = names.join(", ");
+    format!("unknown coin `{name}`: this version supports {names}")
+}

@@ -1,0 +1,85 @@
+//! `[coins.monero]`
+
+use std::path::Path;
+
+use raftpool_monero_chain::regtest;
+
+use super::{EXAMPLE, MINIMAL, check_error, parse};
+use crate::config::{CoinConfig, Config};
+
+/// A valid file with the coin, followed by `more`.
+fn file(more: &str) -> String {
+    format!(
+        "{MINIMAL}[coins.monero.pool]\nnetwork = \"Regtest\"\naddress = \" {}\"\n\
+         [coins.monero.daemon]\nurls = \"127.0.0.1:2\"\n{more}\n",
+        regtest::address(1)
+    )
+}
+
+#[test]
+fn regtest_is_stored_as_devnet_and_option_files_are_relative_to_the_file() {
+    let text = file(
+        "[coins.monero.options]\nrandomx_mode = \" Light\"\ndaemon_username = \"u\"\n\
+         daemon_password_file = \"secret\"",
+    );
+    let coin = parse(&text, &[]).unwrap().coin(Some("XMR")).unwrap();
+    let settings = coin.ledger_settings().unwrap();
+    assert_eq!(settings.network, "devnet");
+    assert_eq!(settings.pool_address, regtest::address(1).as_str());
+    assert_eq!(settings.payout_payees_max, 15);
+    let password_file = coin.sections.options["daemon_password_file"].as_str();
+    assert_eq!(password_file, Some("/etc/raftpool/secret"));
+    let remote = CoinConfig::remote(coin.kind, &settings).unwrap();
+    coin.kind.check(&remote).unwrap();
+}
+
+#[test]
+fn the_example_is_valid_and_shows_the_defaults() {
+    let (_, example) = EXAMPLE.split_once("\n#[coins.monero.pool]").unwrap();
+    let (example, _) = example.split_once("\n\n").unwrap();
+    let example = example.replace("ADDRESS", regtest::address(1).as_str());
+    let lines = example.lines().filter(|line| !line.starts_with("# "));
+    let lines: Vec<_> = lines.map(|line| line.trim_start_matches('#')).collect();
+    let text = format!("{MINIMAL}[coins.monero.pool]{}", lines.join("\n"));
+    let shown = Config::parse_without_secrets(Path::new("pool.toml"), &text, []).unwrap();
+    let [shown, default] = [shown, parse(&file(""), &[]).unwrap()].map(|config| {
+        let mut coin = config.coin(Some("monero")).unwrap().sections;
+        coin.stratum.tls = None;
+        let daemon = (coin.daemon.timeout_ms, coin.daemon.template_poll_ms);
+        format!("{:?}", (daemon, coin.stratum, coin.payout, coin.settings))
+    });
+    assert_eq!(shown, default);
+}
+
+#[test]
+fn what_monero_does_not_support_is_rejected_by_name() {
+    let options = |line: &str| format!("[coins.monero.options]\n{line}");
+    for (more, expected) in [
+        (
+            "[[coins.monero.stratum.listener]]\naddress = \"127.0.0.1:0\"\ndialect = \"getwork\""
+                .to_owned(),
+            "coins.monero.stratum.listener.dialect: Monero miners support only",
+        ),
+        ("peers_needed = false".into(), "daemon.peers_needed: not"),
+        (options("randomx_mode = \"turbo\""), "`light`"),
+        (options("mode = \"fast\""), "unknown field `mode`"),
+        (
+            options("daemon_username = \"u\""),
+            "coins.monero.options.daemon_password_file: must be set together",
+        ),
+        (
+            "[coins.monero.wallet]\nurl = \"ftp://u:hunter2@host\"".into(),
+            "coins.monero.wallet.url: invalid daemon or wallet URL: expected http",
+        ),
+        (
+            "[coins.monero.settings]\npayout_payees_max = 16".into(),
+            "coins.monero.settings: ",
+        ),
+    ] {
+        check_error(&file(&more), &[], expected);
+    }
+    let stagenet = file("").replace("Regtest", "stagenet");
+    check_error(&stagenet, &[], "coins.monero.pool.address: invalid Monero");
+    let unknown = file("").replace("Regtest", "moon");
+    check_error(&unknown, &[], "stagenet or regtest");
+}

@@ -1,0 +1,157 @@
+//! The status of the cluster for each coin, from one round of requests to the members.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use raftpool_api::control::{Connections, ConnectionsQuery};
+use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, MemberChange};
+use raftpool_api::panel::judge;
+use raftpool_api::{ChangeRefusal, ClusterControl, MemberChanged};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::view::LedgerView;
+use raftpool_proto::node::NodeReport;
+use raftpool_raft::ChangeError;
+use tokio::time::Instant;
+
+use super::describe::describe;
+use super::{ClusterAdmin, STATUS_REUSE, in_ms, newest_common_checkpoint};
+use crate::node::coin::NodeCoin;
+use crate::node::facts::waiting_for;
+use crate::system::now_ms;
+
+/// Has an entry for every supported coin. Each describes the nodes as a whole and that coin on them.
+pub(in crate::node) type Statuses = Arc<BTreeMap<CoinId, ClusterStatus>>;
+
+/// The cluster as the API of one coin sees it.
+pub(in crate::node) struct CoinControl {
+    pub(in crate::node) admin: Arc<ClusterAdmin>,
+    pub(in crate::node) coin: Arc<NodeCoin>,
+}
+
+impl ClusterAdmin {
+    /// The statuses as of about a second ago at most.
+    pub(in crate::node) async fn statuses(&self) -> Statuses {
+        let mut newest = self.newest.lock().await;
+        if let Some((at, statuses)) = &*newest
+            && at.elapsed() < STATUS_REUSE
+        {
+            return statuses.clone();
+        }
+        let statuses = self.survey().await;
+        *newest = Some((Instant::now(), statuses.clone()));
+        statuses
+    }
+
+    /// The statuses as of now.
+    pub(in crate::node) async fn look_again(&self) -> Statuses {
+        let mut newest = self.newest.lock().await;
+        let statuses = self.survey().await;
+        *newest = Some((Instant::now(), statuses.clone()));
+        statuses
+    }
+
+    async fn survey(&self) -> Statuses {
+        let survey = self.raft.survey().await;
+        let status = self.raft.status();
+        let asked = survey.iter().map(|(member, _)| self.report_of(member));
+        let reports = join_all(asked).await;
+        let compared_index = newest_common_checkpoint(&survey);
+        let leadership = self.raft.leadership();
+        let common = ClusterStatus {
+            cluster_id: hex::encode(self.raft.identity().cluster_id),
+            node_id: leadership.node_id,
+            is_member: status.joined,
+            waiting_for: (!status.joined).then(|| waiting_for(&self.raft)),
+            health: Health::Healthy,
+            leader_id: leadership.leader_id,
+            term: leadership.term,
+            next_node_id: self.raft.ids_up_to() + 1,
+            round_trip_max_ms: Some(in_ms(self.raft.round_trip_max())),
+            finalized_version: Some(status.finalized_version).filter(|version| *version > 0),
+            problems: Vec::new(),
+            findings: Vec::new(),
+            nodes: Vec::new(),
+        };
+        let mut statuses = BTreeMap::new();
+        for coin in self.coins.iter() {
+            let (mut cluster, mut unconfigured) = (common.clone(), Vec::new());
+            for ((member, said), report) in survey.iter().zip(&reports) {
+                let report = report_for(coin, report);
+                if report.as_ref().is_ok_and(|report| report.is_unconfigured) {
+                    unconfigured.push(member.node_id);
+                }
+                let mut node = describe(member.clone(), said.clone(), report, compared_index);
+                node.round_trip_ms = status.round_trips.get(&node.id).copied().map(in_ms);
+                cluster.nodes.push(node);
+            }
+            if coin.is_added() {
+                judge_coin(&mut cluster, coin, &unconfigured);
+            }
+            statuses.insert(coin.id, cluster);
+        }
+        Arc::new(statuses)
+    }
+}
+
+impl ClusterControl for CoinControl {
+    fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections> {
+        Box::pin(self.admin.collect_connections(&self.coin, query))
+    }
+
+    fn share_interval_ms(&self) -> u64 {
+        self.coin.share_interval.lock().longest_ms()
+    }
+
+    fn status(&self) -> BoxFuture<'_, ClusterStatus> {
+        Box::pin(async {
+            let statuses = self.admin.statuses().await;
+            statuses[&self.coin.id].clone()
+        })
+    }
+
+    fn change(
+        &self,
+        change: MemberChange,
+        author: String,
+    ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>> {
+        Box::pin(async {
+            let made = self.admin.make(change, author).await;
+            *self.admin.newest.lock().await = None;
+            made.map_err(|error| match error {
+                ChangeError::NotLed(reason) => ChangeRefusal::NotLed(reason),
+                ChangeError::Refused(reason) => ChangeRefusal::Refused(reason),
+                ChangeError::Unknown(reason) => ChangeRefusal::Unknown(reason),
+            })
+        })
+    }
+}
+
+/// The part of a node's report that describes a coin.
+fn report_for(coin: &NodeCoin, report: &Result<NodeReport, String>) -> Result<NodeReport, String> {
+    let report = report.as_ref().map_err(String::clone)?;
+    if coin.id.is_default() {
+        return Ok(report.clone());
+    }
+    let own = report.coins.get(&coin.id.number()).cloned();
+    own.ok_or_else(|| format!("the node's version does not support {}", coin.name()))
+}
+
+/// A node without the coin's section is no problem as long as another node serves the coin's miners.
+fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]) {
+    let set_serving = |nodes: &mut [ClusterNode], serving: bool| {
+        for node in nodes.iter_mut().filter(|it| unconfigured.contains(&it.id)) {
+            node.serving = serving;
+        }
+    };
+    let is_served = cluster.nodes.iter().any(|node| node.serving);
+    set_serving(&mut cluster.nodes, is_served);
+    // A ledger that cannot be read is a finding of its own.
+    let paused = read(&*coin.cluster, |state| {
+        LedgerView::new(state).payouts_paused()
+    });
+    judge(cluster, paused.ok().flatten().as_deref(), now_ms());
+    set_serving(&mut cluster.nodes, false);
+}

@@ -1,0 +1,233 @@
+//! The state of one coin on this node. Every supported coin has one, whether or not the pool mines it.
+
+use std::sync::{Arc, OnceLock};
+
+use anyhow::{Context, ensure};
+use parking_lot::Mutex;
+use prometheus::Registry;
+use raftpool_api::About;
+use raftpool_api::dto::panel::Gauges;
+use raftpool_coin::Addresses;
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, CoinParams};
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::view::LedgerView;
+use raftpool_raft::RaftNode;
+use tokio::sync::watch;
+
+use super::facts::waiting_for;
+use super::serving::Slot;
+use super::vitals::RecentInterval;
+use crate::coins::{self, ChainConstants, CoinKind};
+use crate::config::{CoinConfig, Config, PublicSection};
+use crate::words::chain_of;
+
+/// Every supported coin, beginning with the default coin.
+pub(super) type NodeCoins = Arc<[Arc<NodeCoin>]>;
+
+pub(super) struct NodeCoin {
+    pub(super) kind: &'static dyn CoinKind,
+    pub(super) id: CoinId,
+    /// `None` if the configuration has no section for the coin.
+    pub(super) config: Option<CoinConfig>,
+    pub(super) constants: ChainConstants,
+    pub(super) cluster: Arc<dyn Cluster>,
+    /// The process's registry for the default coin, and a separate one for any other.
+    pub(super) registry: Registry,
+    pub(super) serving: Slot,
+    /// The latest reading of the metrics that the health model uses.
+    pub(super) gauges: Mutex<Gauges>,
+    /// Why the price feed has no current price.
+    pub(super) price_fault: Mutex<Option<String>>,
+    pub(super) share_interval: Mutex<RecentInterval>,
+    public: PublicSection,
+    /// Set once the network is certain: the ledger's takes precedence over the configured one.
+    addresses: OnceLock<Arc<dyn Addresses>>,
+    is_added: watch::Sender<bool>,
+    delay: Mutex<Option<Delay>>,
+}
+
+/// Why the node does not mine a coin.
+#[derive(Clone, PartialEq, Eq)]
+struct Delay {
+    reason: String,
+    /// Whether an operator must act.
+    is_failure: bool,
+}
+
+impl NodeCoin {
+    pub(super) fn all(
+        config: &Config,
+        raft: &Arc<RaftNode>,
+        registry: &Registry,
+    ) -> anyhow::Result<NodeCoins> {
+        let mut all = Vec::new();
+        for kind in coins::all() {
+            let mut coin = Self::new(kind, config, raft, registry);
+            if coin.id.is_default() {
+                coin.mark_added(&config.raw.pool.network.to_string())?;
+            } else if let Ok(Some((_, settings))) = coin.find_in_ledger() {
+                // The coin's own task reports any error.
+                coin.constants = kind.constants(&settings.network);
+            }
+            all.push(Arc::new(coin));
+        }
+        Ok(all.into())
+    }
+
+    fn new(
+        kind: &'static dyn CoinKind,
+        config: &Config,
+        raft: &Arc<RaftNode>,
+        registry: &Registry,
+    ) -> Self {
+        let id = kind.coin().params.id;
+        let own = config.coin(Some(kind.coin().name.as_str())).ok();
+        let (network, public) = match &own {
+            Some(own) => (
+                own.sections.pool.network.clone(),
+                own.sections.public.clone(),
+            ),
+            // Until the ledger has the coin, its network is assumed to be that of the default coin.
+            None => (
+                config.raw.pool.network.to_string(),
+                PublicSection::default().inheriting(&config.raw.public),
+            ),
+        };
+        Self {
+            kind,
+            id,
+            config: own,
+            constants: kind.constants(&network),
+            cluster: CoinCluster::of(raft.clone(), id),
+            registry: match id.is_default() {
+                true => registry.clone(),
+                false => Registry::new(),
+            },
+            serving: Slot::default(),
+            gauges: Mutex::default(),
+            price_fault: Mutex::default(),
+            share_interval: Mutex::default(),
+            public,
+            addresses: OnceLock::new(),
+            is_added: watch::Sender::new(false),
+            delay: Mutex::default(),
+        }
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        let kind: &'static dyn CoinKind = self.kind;
+        &kind.coin().name
+    }
+
+    /// What the operator says of the pool, and the constants of the chain.
+    pub(super) fn about(&self) -> About {
+        let public = self.public.clone();
+        About {
+            pool_name: public.pool_name,
+            contact_url: public.contact_url,
+            explorer_block_url: public.explorer_block_url,
+            explorer_transaction_url: public.explorer_transaction_url,
+            explorer_address_url: public.explorer_address_url,
+            address_prefix: self.constants.address_prefix,
+            block_time_ms: self.constants.block_time_ms,
+            algorithm: self.constants.algorithm,
+            family: self.constants.family,
+            miningcore_pool_ids: public.miningcore_pool_ids,
+        }
+    }
+
+    pub(super) fn addresses(&self) -> Result<Arc<dyn Addresses>, String> {
+        let addresses = self.addresses.get().cloned();
+        addresses.ok_or_else(|| format!("{} has not started on this node yet", self.name()))
+    }
+
+    /// The coin's parameters and settings, once the ledger has them. The coin then counts as added.
+    ///
+    /// # Errors
+    /// When the ledger is unreadable, or has another coin with this one's number, name or symbol.
+    pub(super) fn find_in_ledger(&self) -> anyhow::Result<Option<(CoinParams, Settings)>> {
+        let (coins, settings) = read(&*self.cluster, |state| {
+            let view = LedgerView::new(state);
+            Ok((view.coins()?, view.settings()?))
+        })?;
+        let known = self.kind.coin();
+        let is_related = |stored: &Coin| {
+            stored.params.id == self.id
+                || stored.name == known.name
+                || stored.params.currency.symbol() == known.params.currency.symbol()
+        };
+        let Some(stored) = coins.into_iter().find(is_related) else {
+            return Ok(None);
+        };
+        let identity = |coin: &Coin| (coin.params.id, coin.name.clone(), coin.params.currency);
+        ensure!(
+            identity(&stored) == identity(known),
+            "the ledger's coin {} (`{}`) conflicts with this version's definition of `{}`",
+            stored.params.id,
+            stored.name,
+            known.name
+        );
+        let settings = settings.context("the ledger has no settings for the coin")?;
+        self.mark_added(&settings.network)?;
+        Ok(Some((stored.params, settings)))
+    }
+
+    fn mark_added(&self, network: &str) -> anyhow::Result<()> {
+        let addresses = self.kind.addresses(network).map_err(anyhow::Error::msg)?;
+        // A coin's network never changes.
+        let _ = self.addresses.set(addresses);
+        self.is_added.send_replace(true);
+        Ok(())
+    }
+
+    /// Whether this node has seen the coin in the ledger.
+    pub(super) fn is_added(&self) -> bool {
+        *self.is_added.borrow()
+    }
+
+    pub(super) async fn until_added(&self) {
+        let mut is_added = self.is_added.subscribe();
+        // The sender outlives this borrow.
+        let _ = is_added.wait_for(|is_added| *is_added).await;
+    }
+
+    /// Records a normal reason for not mining the coin.
+    pub(super) fn note_waiting(&self, reason: String) {
+        if self.set_delay(&reason, false) && self.config.is_some() {
+            tracing::info!(coin = self.name(), reason, "coin is not started yet");
+        }
+    }
+
+    /// Records a reason for not mining the coin that needs an operator.
+    pub(super) fn note_failure(&self, error: &anyhow::Error) {
+        let error = chain_of(error);
+        if self.set_delay(&error, true) {
+            tracing::error!(coin = self.name(), error, "cannot start the coin");
+        }
+    }
+
+    pub(super) fn note_started(&self) {
+        *self.delay.lock() = None;
+    }
+
+    /// Returns whether the reason is new.
+    fn set_delay(&self, reason: &str, is_failure: bool) -> bool {
+        let reason = reason.to_owned();
+        let delay = Delay { reason, is_failure };
+        self.delay.lock().replace(delay.clone()) != Some(delay)
+    }
+
+    /// Why the coin cannot start, with its name.
+    pub(super) fn failure(&self) -> Option<String> {
+        let delay = self.delay.lock().clone().filter(|delay| delay.is_failure)?;
+        Some(format!("cannot start {}: {}", self.name(), delay.reason))
+    }
+
+    /// Why the coin has no mining server.
+    pub(super) fn waiting_for(&self, raft: &RaftNode) -> String {
+        let delay = self.delay.lock().clone();
+        delay.map_or_else(|| waiting_for(raft), |delay| delay.reason)
+    }
+}

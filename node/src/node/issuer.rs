@@ -1,0 +1,30 @@
+//! Randomness and addresses for tokens.
+
+use std::sync::Arc;
+
+use raftpool_api::TokenIssuer;
+use raftpool_api::typed::trimmed;
+
+use super::coin::NodeCoin;
+
+/// Draws from a generator that the system has seeded, and parses the addresses of one coin.
+pub(super) struct Issuer(pub(super) Arc<NodeCoin>);
+
+impl TokenIssuer for Issuer {
+    fn random(&self) -> [u8; 32] {
+        rand::random()
+    }
+
+    fn canonical_address(&self, text: &str) -> Result<String, String> {
+        self.0.addresses()?.canonical(trimmed(text))
+    }
+
+    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+        self.0.addresses()?.check_signature_form(signature)
+    }
+
+    fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String> {
+        let addresses = self.0.addresses()?;
+        addresses.check_signature(address, text, signature)
+    }
+}

@@ -1,0 +1,277 @@
+//! Starts the coins.
+//!
+//! The default coin's errors end the process, because they mean that the node is misconfigured. Every other
+//! coin has a task of its own that adds it to the ledger, starts it and retries, so it affects nothing else.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use prometheus::Registry;
+use prometheus::core::{Collector, Desc};
+use prometheus::proto::MetricFamily;
+use raftpool_api::dto::names::DrainPhase;
+use raftpool_ledger::cluster::ProposeError;
+use raftpool_ledger::coin::{CoinCluster, CoinParams};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AddCoin, Settings};
+use raftpool_ledger::{COINS_VERSION, Cluster, Outcome, compose};
+use raftpool_raft::RaftNode;
+use tokio::sync::Notify;
+use tokio::time::sleep;
+
+use super::coin::NodeCoin;
+use super::drain::DrainMark;
+use super::interference::Interference;
+use super::serving::{Mining, Serving, stratum_config};
+use super::{endpoints, founding};
+use crate::coins::{Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
+use crate::config::{CoinConfig, Config, NodeSection};
+use crate::system::now_ms;
+
+/// Between two checks of whether the ledger has a coin.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The delay after a failure doubles from the first value to the second.
+const RETRY_MIN: Duration = Duration::from_secs(1);
+const RETRY_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Clone)]
+pub(super) struct Launcher {
+    raft: Arc<RaftNode>,
+    node: NodeSection,
+    interference: Interference,
+    drain: DrainMark,
+    /// Notified when a coin other than the default one has opened its listeners.
+    pub(super) listening: Arc<Notify>,
+}
+
+impl Launcher {
+    pub(super) fn new(
+        config: &Config,
+        raft: Arc<RaftNode>,
+        interference: Interference,
+        drain: DrainMark,
+    ) -> Self {
+        Self {
+            raft,
+            node: config.raw.node.clone(),
+            interference,
+            drain,
+            listening: Arc::default(),
+        }
+    }
+
+    /// Starts the default coin, whose settings the ledger has.
+    pub(super) async fn start_default(&self, coin: &NodeCoin) -> anyhow::Result<()> {
+        let config = coin.config.as_ref();
+        let config = config.context("the default coin has no configuration")?;
+        founding::check_network(config).await?;
+        let chain = self.connect(coin, config.clone(), CoinParams::DEFAULT)?;
+        let registry = coin.registry.clone();
+        let mining = self.start_mining(coin, &*chain, config, registry).await?;
+        self.start_payouts(coin, chain)?;
+        self.admit_miners(coin, mining);
+        Ok(())
+    }
+
+    /// Starts another coin. It returns once the coin runs as far as it can on this node.
+    pub(super) async fn start_other(self, coin: Arc<NodeCoin>) {
+        let mut retry = Retry(RETRY_MIN);
+        let (params, settings) = loop {
+            match self.add(&coin).await {
+                Ok(Some(added)) => break added,
+                Ok(None) => sleep(POLL_INTERVAL).await,
+                Err(error) => retry.after(&coin, error).await,
+            }
+        };
+        // Without a usable section the node can still lead, so it must be able to pay.
+        let usable = usable_config(&coin, &settings);
+        let config = usable.as_ref().ok().copied().flatten();
+        let chain = loop {
+            match self.start_paying(&coin, config, params, &settings) {
+                Ok(chain) => break chain,
+                Err(error) => retry.after(&coin, error).await,
+            }
+        };
+        let Some(config) = config else {
+            match &usable {
+                Err(error) => coin.note_failure(error),
+                Ok(_) => coin.note_waiting(format!("no [coins.{}] section", coin.name())),
+            }
+            return;
+        };
+        coin.note_waiting("starting the mining server".into());
+        while let Err(error) = self.try_mining(&coin, &*chain, config).await {
+            retry.after(&coin, error).await;
+        }
+        self.listening.notify_one();
+    }
+
+    /// Returns the coin's parameters and settings if the ledger has it, and otherwise proposes to add it.
+    async fn add(&self, coin: &NodeCoin) -> anyhow::Result<Option<(CoinParams, Settings)>> {
+        if let Some(added) = coin.find_in_ledger()? {
+            return Ok(Some(added));
+        }
+        let Some(config) = &coin.config else {
+            coin.note_waiting("the pool does not mine this coin".into());
+            return Ok(None);
+        };
+        if self.raft.finalized_version()?.version < COINS_VERSION {
+            coin.note_waiting(format!(
+                "waiting for command version {COINS_VERSION} to be finalized"
+            ));
+            return Ok(None);
+        }
+        // The network is permanent once the coin is added.
+        founding::check_network(config).await?;
+        let body = Body::AddCoin(AddCoin {
+            coin: Some(coin.kind.coin().to_definition()),
+            settings: Some(Box::new(config.ledger_settings()?)),
+            reason: format!("[coins.{}] was configured", coin.name()),
+        });
+        let command = compose(format!("node {}", self.node.id), now_ms(), body);
+        match self.raft.propose(command).await.map(|done| done.outcome) {
+            Ok(Outcome::Rejected(rejection)) => Err(rejection).context("cannot add the coin"),
+            Ok(_) => coin.find_in_ledger(),
+            Err(ProposeError::NotAccepted(reason) | ProposeError::Unknown(reason)) => {
+                coin.note_waiting(format!("the coin is not in the ledger yet: {reason}"));
+                sleep(RETRY_MIN).await;
+                Ok(None)
+            }
+            Err(error) => Err(error).context("cannot add the coin"),
+        }
+    }
+
+    fn start_paying(
+        &self,
+        coin: &NodeCoin,
+        config: Option<&CoinConfig>,
+        params: CoinParams,
+        settings: &Settings,
+    ) -> anyhow::Result<Arc<dyn Chain>> {
+        let config = match config {
+            Some(config) => config.clone(),
+            None => CoinConfig::remote(coin.kind, settings)?,
+        };
+        let chain = self.connect(coin, config, params)?;
+        self.start_payouts(coin, chain.clone())?;
+        Ok(chain)
+    }
+
+    /// Each attempt has its own registry, because a failed one may leave metrics registered.
+    async fn try_mining(
+        &self,
+        coin: &NodeCoin,
+        chain: &dyn Chain,
+        config: &CoinConfig,
+    ) -> anyhow::Result<()> {
+        let registry = Registry::new();
+        let starting = self.start_mining(coin, chain, config, registry.clone());
+        let mining = starting.await?;
+        coin.registry.register(Box::new(Nested(registry)))?;
+        self.admit_miners(coin, mining);
+        Ok(())
+    }
+
+    fn connect(
+        &self,
+        coin: &NodeCoin,
+        config: CoinConfig,
+        params: CoinParams,
+    ) -> anyhow::Result<Arc<dyn Chain>> {
+        coin.kind.connect(ChainParts {
+            config,
+            params,
+            cluster: coin.cluster.clone(),
+            peers: Arc::new(CoinPeers::new(self.raft.clone(), coin.id)),
+        })
+    }
+
+    fn start_payouts(&self, coin: &NodeCoin, chain: Arc<dyn Chain>) -> anyhow::Result<()> {
+        let payouts = chain.start_payouts(PayingParts {
+            cluster: self.cluster_of(coin),
+            registry: coin.registry.clone(),
+            step_hook: self.interference.step_hook.clone(),
+            hides_peer_wallets: self.interference.hides_peer_wallets,
+        });
+        coin.serving.put(Serving {
+            payouts: payouts.context("cannot start the payout service")?,
+            chain,
+            mining: None,
+        });
+        Ok(())
+    }
+
+    async fn start_mining(
+        &self,
+        coin: &NodeCoin,
+        chain: &dyn Chain,
+        config: &CoinConfig,
+        registry: Registry,
+    ) -> anyhow::Result<Mining> {
+        let cluster = self.cluster_of(coin);
+        let parts = MiningParts {
+            config: stratum_config(config)?,
+            identity: founding::identity(&*cluster, &self.node, now_ms())?,
+            cluster,
+            registry,
+        };
+        let stratum = chain.start_mining(parts).await;
+        let stratum = stratum.context("cannot start the mining server")?;
+        Ok(Mining {
+            endpoints: endpoints::of(config, stratum.local_addresses())?,
+            stratum,
+        })
+    }
+
+    /// A server that starts on a node whose miners have been told to leave begins closed.
+    fn admit_miners(&self, coin: &NodeCoin, mining: Mining) {
+        coin.serving.put_mining(mining);
+        // Under the slot's lock, so that a concurrent `undrain` reopens the server afterwards.
+        coin.serving.look_mining(|mining| {
+            if let Some((DrainPhase::Leaving | DrainPhase::Drained, _)) = self.drain.get() {
+                mining.stratum.exit().close();
+            }
+        });
+        coin.note_started();
+    }
+
+    fn cluster_of(&self, coin: &NodeCoin) -> Arc<dyn Cluster> {
+        CoinCluster::of(self.interference.wrap(self.raft.clone()), coin.id)
+    }
+}
+
+/// The coin's section, if there is one; an error if it contradicts the ledger.
+fn usable_config<'a>(
+    coin: &'a NodeCoin,
+    settings: &Settings,
+) -> anyhow::Result<Option<&'a CoinConfig>> {
+    if let Some(config) = &coin.config {
+        founding::check_settings(config, settings)?;
+    }
+    Ok(coin.config.as_ref())
+}
+
+/// The next delay after a failure.
+struct Retry(Duration);
+
+impl Retry {
+    async fn after(&mut self, coin: &NodeCoin, error: anyhow::Error) {
+        coin.note_failure(&error);
+        sleep(self.0).await;
+        self.0 = (self.0 * 2).min(RETRY_MAX);
+    }
+}
+
+/// Exports one registry through another.
+struct Nested(Registry);
+
+impl Collector for Nested {
+    fn desc(&self) -> Vec<&Desc> {
+        Vec::new()
+    }
+
+    fn collect(&self) -> Vec<MetricFamily> {
+        self.0.gather()
+    }
+}

@@ -1,0 +1,167 @@
+//! The coin that a command is about: its paths, its amounts and its terms.
+
+use anyhow::Context;
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::coin::CoinSummary;
+use raftpool_api::dto::export::ExportCoin;
+use raftpool_api::paths;
+use raftpool_ledger::coin::{Coin, Currency};
+
+/// A coin as a node or an export describes it, which this binary need not support.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PoolCoin {
+    pub(crate) name: String,
+    pub(crate) currency: Currency,
+    pub(crate) is_default: bool,
+    /// Whether the pool is known to have other coins.
+    pub(crate) is_one_of_several: bool,
+}
+
+impl PoolCoin {
+    /// The coins of a pool.
+    ///
+    /// # Errors
+    /// When a symbol or a number of decimals is invalid.
+    pub(crate) fn list(summaries: &[CoinSummary]) -> anyhow::Result<Vec<Self>> {
+        let coin = |summary: &CoinSummary| -> anyhow::Result<Self> {
+            Ok(Self {
+                name: summary.name.clone(),
+                currency: currency(&summary.symbol, summary.decimals)?,
+                is_default: summary.is_default,
+                is_one_of_several: summaries.len() > 1,
+            })
+        };
+        summaries.iter().map(coin).collect()
+    }
+
+    /// The coin that the first line of an export names.
+    ///
+    /// # Errors
+    /// When its symbol or number of decimals is invalid.
+    pub(crate) fn of_export(coin: Option<&ExportCoin>) -> anyhow::Result<Self> {
+        let Some(coin) = coin else {
+            return Ok(Self::default());
+        };
+        Ok(Self {
+            name: coin.name.clone(),
+            currency: currency(&coin.symbol, coin.decimals)?,
+            is_default: false,
+            is_one_of_several: true,
+        })
+    }
+
+    /// An amount of atomic units with all decimals and the symbol: "1.50000000 XEL".
+    pub(crate) fn amount(&self, atomic: impl Into<Decimal>) -> String {
+        let Decimal(atomic) = atomic.into();
+        let number = self.currency.amount(atomic).fixed();
+        format!("{number} {}", self.currency.symbol())
+    }
+
+    /// The same for an amount that may be negative.
+    pub(crate) fn signed_amount(&self, atomic: i128) -> String {
+        let sign = if atomic < 0 { "-" } else { "" };
+        format!("{sign}{}", self.amount(atomic.unsigned_abs()))
+    }
+
+    /// The text for an amount that is not known.
+    pub(crate) fn unknown_amount(&self) -> String {
+        format!("? {}", self.currency.symbol())
+    }
+
+    /// An endpoint's path for this coin. The default coin has no prefix, which older nodes do not serve.
+    pub(crate) fn path(&self, path: &str) -> String {
+        match self.is_default {
+            true => path.to_owned(),
+            false => paths::for_coin(path, &self.name),
+        }
+    }
+
+    /// The full name of a configuration key for this coin.
+    pub(crate) fn key(&self, key: &str) -> String {
+        match self.is_default {
+            true => key.to_owned(),
+            false => format!("coins.{}.{key}", self.name),
+        }
+    }
+
+    /// A command to suggest for this coin, in backticks.
+    pub(crate) fn command(&self, words: &str) -> String {
+        match self.is_one_of_several {
+            true => format!("`raftpool {words} --coin {}`", self.name),
+            false => format!("`raftpool {words}`"),
+        }
+    }
+
+    /// Whether the API's nonces and topoheights mean anything to an operator of this coin.
+    pub(crate) fn shows_nonces(&self) -> bool {
+        self.is_default
+    }
+
+    /// The name of a block's position in the chain.
+    pub(crate) fn height_name(&self) -> &'static str {
+        match self.shows_nonces() {
+            true => "topoheight",
+            false => "height",
+        }
+    }
+
+    /// A second coin with 12 decimals.
+    #[cfg(test)]
+    pub(crate) fn sample() -> Self {
+        Self {
+            name: "monero".into(),
+            currency: currency("XMR", 12).unwrap(),
+            is_default: false,
+            is_one_of_several: true,
+        }
+    }
+}
+
+/// The default coin.
+impl Default for PoolCoin {
+    fn default() -> Self {
+        let coin = Coin::default();
+        Self {
+            name: coin.name,
+            currency: coin.params.currency,
+            is_default: true,
+            is_one_of_several: false,
+        }
+    }
+}
+
+fn currency(symbol: &str, decimals: u32) -> anyhow::Result<Currency> {
+    Currency::new(symbol, decimals)
+        .with_context(|| format!("invalid currency: symbol {symbol:?} with {decimals} decimals"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_amount_has_all_decimals_of_its_coin() {
+        let (default, other) = (PoolCoin::default(), PoolCoin::sample());
+        assert_eq!(default.amount(150_000_001_u64), "1.50000001 XEL");
+        assert_eq!(other.amount(150_000_001_u64), "0.000150000001 XMR");
+        assert_eq!(other.signed_amount(-1), "-0.000000000001 XMR");
+        assert_eq!(default.amount(u128::MAX).len(), 44);
+    }
+
+    #[test]
+    fn only_the_default_coin_keeps_the_released_paths_keys_and_commands() {
+        let (default, other) = (PoolCoin::default(), PoolCoin::sample());
+        assert_eq!(default.path("/admin/v1/status"), "/admin/v1/status");
+        assert_eq!(
+            other.path("/admin/v1/status"),
+            "/admin/v1/coins/monero/status"
+        );
+        assert_eq!(default.key("pool.address"), "pool.address");
+        assert_eq!(other.key("pool.address"), "coins.monero.pool.address");
+        assert_eq!(default.command("pool show"), "`raftpool pool show`");
+        assert_eq!(
+            other.command("pool show"),
+            "`raftpool pool show --coin monero`"
+        );
+    }
+}

@@ -1,0 +1,62 @@
+//! What a coin provides to the server besides [`Mining`]: a feed of jobs, and its protocols.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use futures_util::future::BoxFuture;
+use raftpool_coin::Mining;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::abuse::connection_limits::Place;
+use crate::client::Visitor;
+use crate::context::Context;
+use crate::server::arrival::Stream;
+use crate::server::listener::Protocol;
+
+/// A coin that a [`StratumServer`](crate::StratumServer) can serve.
+pub trait Coin: Mining + Sized {
+    /// The message for a miner that does not log in within the hello timeout.
+    const LOGIN_TIMED_OUT: &'static str;
+
+    /// The newest job; `None` before the first, and while jobs are withdrawn. The sender must live as
+    /// long as the coin.
+    fn subscribe(&self) -> watch::Receiver<Option<Arc<Self::Job>>>;
+
+    /// Publishes jobs until `stop` is cancelled, which happens after the last share was verified.
+    fn run(&self, stop: CancellationToken) -> BoxFuture<'static, ()>;
+
+    /// The handler for one listener; `None` if the coin has no such protocol.
+    fn handler(context: &Arc<Context<Self>>, protocol: Protocol) -> Option<Arc<dyn Handler>>;
+}
+
+/// Serves the connections of one listener.
+pub trait Handler: Send + Sync {
+    /// The time in which a miner must log in, if the protocol allows less than the configuration.
+    fn hello_max(&self) -> Option<Duration> {
+        None
+    }
+
+    /// The bytes for a miner that cannot be served and may not have sent anything yet.
+    fn farewell(&self, message: &str) -> BytesMut;
+
+    /// Serves a connection to its end, usually with [`Context::serve_lines`].
+    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()>;
+}
+
+/// A connection that has passed the limits, its PROXY header and its TLS handshake.
+pub struct Arrival {
+    /// The decrypted stream.
+    pub stream: Stream,
+    /// Who has connected.
+    pub visitor: Visitor,
+    /// Its slot among the open connections.
+    pub place: Place,
+    /// The deadline for its login.
+    pub hello_until: Instant,
+}
+
+#[cfg(test)]
+mod tests;

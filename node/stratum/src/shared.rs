@@ -1,0 +1,70 @@
+//! What all connections share, whatever their coin and protocol.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use parking_lot::Mutex;
+use raftpool_ledger::{Clock, Cluster};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use crate::abuse::bans::Bans;
+use crate::abuse::connection_limits::ConnectionLimits;
+use crate::abuse::newcomers::Newcomers;
+use crate::client::Client;
+use crate::difficulty::load::ShortestInterval;
+use crate::login::authorize::Authorizer;
+use crate::login::gatekeeper::Gatekeeper;
+use crate::metrics::Metrics;
+use crate::server::connected_workers::ConnectedWorkers;
+use crate::server::connection::Times;
+use crate::server::farewells::Farewells;
+use crate::share::answers::Answers;
+use crate::share::reports::Reports;
+
+/// The pool as a connection sees it. Each part is here once; the parts know each other only where
+/// they need to.
+pub(crate) struct Shared {
+    pub(crate) cluster: Arc<dyn Cluster>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) metrics: Metrics,
+
+    /// Stops accepting and drains connections.
+    pub(crate) drain: CancellationToken,
+    pub(crate) connections: TaskTracker,
+    /// Numbers connections and extra nonces.
+    pub(crate) next_number: AtomicU64,
+
+    /// Every open connection by its number.
+    pub(crate) clients: Mutex<HashMap<u64, Arc<Client>>>,
+    pub(crate) connected_workers: Arc<ConnectedWorkers>,
+    pub(crate) limits: Arc<ConnectionLimits>,
+    pub(crate) farewells: Farewells,
+
+    pub(crate) authorizer: Authorizer,
+    pub(crate) gatekeeper: Arc<Gatekeeper>,
+    pub(crate) bans: Arc<Bans>,
+    pub(crate) newcomers: Arc<Newcomers>,
+
+    pub(crate) shortest_interval: ShortestInterval,
+    pub(crate) answers: Arc<Answers>,
+    pub(crate) reports: Arc<Reports>,
+
+    pub(crate) times: Times,
+    pub(crate) login_timed_out: &'static str,
+    pub(crate) line_bytes_max: usize,
+    pub(crate) malformed_lines_max: u32,
+    pub(crate) requests_before_authorization_max: u32,
+    /// Of one connection.
+    pub(crate) shares_in_flight_max: usize,
+}
+
+impl Shared {
+    /// Every open connection, in order of connecting.
+    pub(crate) fn clients_in_order(&self) -> Vec<Arc<Client>> {
+        let mut clients: Vec<_> = self.clients.lock().values().cloned().collect();
+        clients.sort_unstable_by_key(|client| client.id);
+        clients
+    }
+}

@@ -1,0 +1,85 @@
+//! XELIS addresses, and the signatures that prove their ownership.
+
+use raftpool_chain::signature::{SIGNATURE_BYTES, verify_text};
+use raftpool_chain::{Address, Network};
+use raftpool_coin::Addresses;
+use raftpool_ledger::text::is_hidden;
+
+/// The addresses of one XELIS network.
+#[derive(Debug, Clone, Copy)]
+pub struct XelisAddresses {
+    network: Network,
+}
+
+impl XelisAddresses {
+    /// The addresses of `network`.
+    pub fn new(network: Network) -> Self {
+        Self { network }
+    }
+}
+
+impl Addresses for XelisAddresses {
+    fn canonical(&self, text: &str) -> Result<String, String> {
+        let text = text.trim_matches(|c: char| c.is_whitespace() || is_hidden(c));
+        Ok(parse_payee(text, self.network)?.as_str().to_owned())
+    }
+
+    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+        parse_signature(signature).map(drop)
+    }
+
+    fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String> {
+        let bytes = parse_signature(signature)?;
+        let address = parse_payee(address, self.network)?;
+        verify_text(&address, text, &bytes).map_err(|error| error.to_string())
+    }
+}
+
+fn parse_signature(text: &str) -> Result<[u8; SIGNATURE_BYTES], String> {
+    let mut bytes = [0; SIGNATURE_BYTES];
+    hex::decode_to_slice(text.trim(), &mut bytes).map_err(
+        |_| "signature: expected 128 hex digits, as returned by the wallet's sign_data method",
+    )?;
+    Ok(bytes)
+}
+
+/// A plain or integrated address, or the message for whoever entered the text.
+pub(crate) fn parse_payee(text: &str, network: Network) -> Result<Address, String> {
+    Address::parse_payee(text, network).map_err(|error| error.to_string())
+}
+
+/// Whether a text begins like an address, on whichever network.
+pub(crate) fn begins_like_address(text: &str) -> bool {
+    let prefix = text.get(..4).unwrap_or_default();
+    let mut prefixes = ["xel:", "xet:"].iter();
+    prefixes.any(|one| prefix.eq_ignore_ascii_case(one))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ADDRESS: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
+    /// Of the text "raftpool".
+    const SIGNATURE: &str = "078118e2d8291ff6978af79919c705c37e88fa775e1793fe517170655c53a005\
+                             f1a88062968a7ca86ede551a5c388fd9f106a78c1dacf45375330c3c4ecff508";
+
+    #[test]
+    fn addresses_and_signatures_are_accepted_as_they_are_pasted() {
+        let addresses = XelisAddresses::new(Network::Devnet);
+        let pasted = format!(" \u{200b}{ADDRESS}\n");
+        assert_eq!(addresses.canonical(&pasted).as_deref(), Ok(ADDRESS));
+        assert!(
+            XelisAddresses::new(Network::Mainnet)
+                .canonical(ADDRESS)
+                .is_err()
+        );
+
+        let check = |text, signature: &str| addresses.check_signature(ADDRESS, text, signature);
+        let pasted = format!(" {}\n", SIGNATURE.to_uppercase());
+        assert_eq!(check("raftpool", &pasted), Ok(()));
+        assert!(check("another text", SIGNATURE).is_err());
+        let error = check("raftpool", &SIGNATURE[2..]).unwrap_err();
+        assert!(error.contains("128 hex digits"), "{error}");
+    }
+}

@@ -1,0 +1,282 @@
+//! Ways in for the fuzz targets (`tests/fuzz`), which need what nobody else does: the parsers by
+//! themselves, and sessions without sockets. No part of the crate's interface.
+//!
+//! Each function checks what must hold for any input, panics if it does not, and returns what came
+//! of the input in few words, so that the fuzzer can tell a new outcome from a known one.
+
+use std::sync::Arc;
+
+use axum::extract::ws::Message;
+use bytes::BytesMut;
+use raftpool_stratum::fuzzing::{DetachedClient, DetachedLines};
+use raftpool_stratum::login::{self, worker_name};
+use raftpool_stratum::{LineSession, Next, Protocol, Refusal, StratumServer};
+
+use crate::coin::{Context, Xelis};
+use crate::getwork::{self, login_of_request};
+use crate::listeners::{GETWORK, XATUM};
+use crate::stratum::messages::{self, Call};
+use crate::work::Work;
+use crate::{stratum, xatum};
+
+/// Requests of stratum, and the answers that repeat their ids.
+pub fn request(data: &[u8]) -> String {
+    let line = String::from_utf8_lossy(data);
+    let request = match messages::parse(&line) {
+        Ok(request) => request,
+        Err(problem) => return problem.to_owned(),
+    };
+    let Ok(sent) = serde_json::from_str::<serde_json::Value>(&line) else {
+        // Numbers beyond all bounds, deep nesting and half characters, in what nobody looks at.
+        return "JSON that is not read as a whole".to_owned();
+    };
+    let mut out = BytesMut::new();
+    messages::write_result(&mut out, &request.id, &true, false);
+    messages::write_refusal(&mut out, &request.id, &Refusal::other(&*line));
+    messages::write_pong(&mut out, &request.id);
+    let out = String::from_utf8(out.to_vec()).expect("answers are text");
+    assert_eq!(out.lines().count(), 3, "one line each");
+    for line in out.lines() {
+        let answer: serde_json::Value = serde_json::from_str(line).expect("answers are JSON");
+        let id = if sent["id"].is_null() {
+            &sent["rpc_id"]
+        } else {
+            &sent["id"]
+        };
+        assert_eq!(&answer["id"], id, "the id is the request's");
+    }
+    match request.call {
+        Call::Submit(Ok(submission)) => {
+            let nonce = sent["params"][2].as_str().expect("the nonce is text");
+            let digits = nonce.trim_start_matches("0x").trim_start_matches("0X");
+            assert_eq!(u64::from_str_radix(digits, 16), Ok(submission.nonce));
+            "submit".to_owned()
+        }
+        Call::Submit(Err(problem)) => problem.to_owned(),
+        Call::Subscribe { agent, algorithms } => {
+            assert!(agent.len() <= 64 && algorithms.iter().flatten().count() <= 16);
+            format!(
+                "subscribe {}",
+                algorithms.map_or(0, |names| 1 + names.len())
+            )
+        }
+        Call::Authorize {
+            user,
+            worker,
+            password,
+        } => login(&user, worker.as_deref(), password.as_deref()),
+        Call::Unknown(method) => {
+            assert!(method.chars().count() <= 64);
+            "unknown".to_owned()
+        }
+        other => format!("{other:?}"),
+    }
+}
+
+fn login(user: &str, worker: Option<&str>, password: Option<&str>) -> String {
+    let login = match login::parse(user, worker, password) {
+        Ok(login) => login,
+        Err((_, problem)) => return problem.split('`').next().unwrap_or_default().to_owned(),
+    };
+    let (_, user) = login::split_scheme(user);
+    assert!(user.starts_with(&login.address) && !login.address.is_empty());
+    let is_shown = |c: char| c.is_ascii_alphanumeric() || "-_.:@".contains(c);
+    assert!((1..=32).contains(&login.worker.len()) && login.worker.chars().all(is_shown));
+    assert_eq!(
+        worker_name(&login.worker),
+        login.worker,
+        "it can be said as it is shown"
+    );
+    assert!(login.remarks.iter().all(|remark| remark.len() < 200));
+    assert!(login.fixed_difficulty != Some(0) && login.starting_difficulty != Some(0));
+    format!(
+        "login {} {} {} {} {:?}",
+        login.worker == login::DEFAULT_WORKER,
+        login.remarks.len().min(3),
+        login.fixed_difficulty.is_some(),
+        login.starting_difficulty.is_some(),
+        login.scheme
+    )
+}
+
+/// Messages of getwork.
+pub fn getwork_message(data: &[u8]) -> String {
+    let text = String::from_utf8_lossy(data);
+    let Some(work) = getwork::read(&text) else {
+        return "no submission".to_owned();
+    };
+    match Work::from_hex(&work) {
+        Ok(read) => {
+            assert_eq!(read.to_hex(), work.to_ascii_lowercase());
+            "work".to_owned()
+        }
+        Err(problem) => problem.to_owned(),
+    }
+}
+
+/// The address of a getwork WebSocket behind `/getwork/`: address, worker and query.
+pub fn getwork_address(data: &[u8]) -> String {
+    let text = String::from_utf8_lossy(data);
+    let mut parts = text.splitn(3, ['/', '?']);
+    let (address, worker) = (parts.next(), parts.next());
+    let query: Vec<(String, String)> = parts
+        .next()
+        .unwrap_or_default()
+        .split('&')
+        .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .collect();
+    let (name, password) = login_of_request(worker.unwrap_or_default(), &query);
+    assert!(worker.unwrap_or_default().starts_with(name));
+    login(address.unwrap_or_default(), Some(name), Some(&password))
+}
+
+/// Messages of Xatum.
+pub fn xatum_message(data: &[u8]) -> String {
+    let line = String::from_utf8_lossy(data);
+    match xatum::parse(&line) {
+        Ok(xatum::Message::Submit(submission)) => {
+            let claimed = submission.claimed_hash().is_some();
+            match submission.work() {
+                Ok(work) => {
+                    let mut out = BytesMut::new();
+                    xatum::write_job(&mut out, "xel/2", work, 1);
+                    let out = String::from_utf8(out.to_vec()).expect("jobs are text");
+                    let again = out
+                        .replace("job~", "submit~")
+                        .replace("\"blob\":", "\"data\":");
+                    let Ok(xatum::Message::Submit(again)) = xatum::parse(&again) else {
+                        panic!("{again}");
+                    };
+                    assert_eq!(again.work(), Ok(work), "a work survives the way back");
+                    format!("work {claimed}")
+                }
+                Err(problem) => format!("{problem} {claimed}"),
+            }
+        }
+        Ok(xatum::Message::Shake(shake)) => login(
+            &shake.addr,
+            shake.worker.as_deref(),
+            shake.password.as_deref(),
+        ),
+        Ok(xatum::Message::Ping) => "ping".to_owned(),
+        Ok(xatum::Message::Ignored) => "ignored".to_owned(),
+        Err(problem) => problem.to_owned(),
+    }
+}
+
+fn context_of(server: &StratumServer) -> Arc<Context> {
+    server.context().expect("a XELIS server")
+}
+
+/// Whether a session would get a job.
+pub fn has_job(server: &StratumServer) -> bool {
+    context_of(server).coin().jobs.newest().is_some()
+}
+
+/// A session without a socket.
+pub struct Session {
+    context: Arc<Context>,
+    detached: DetachedClient,
+    words: Words,
+    is_welcome: bool,
+}
+
+enum Words {
+    Lines(Box<DetachedLines<Xelis>>),
+    Getwork(getwork::Session),
+}
+
+/// What a session said to one line.
+#[derive(Debug, Default)]
+pub struct Reply {
+    /// Lines, or messages with a line feed behind each.
+    pub text: String,
+    /// Why it ended, if it did.
+    pub closed: Option<&'static str>,
+}
+
+impl Session {
+    /// A session as after connecting to a listener. In getwork it is let in at once, as `address`.
+    pub fn open(server: &StratumServer, speaks: Protocol, address: &str) -> Self {
+        let context = context_of(server);
+        let detached = DetachedClient::new(&context);
+        let client = &detached.client;
+        let lines = |session: Box<dyn LineSession<Xelis>>| {
+            Words::Lines(Box::new(DetachedLines::new(client.clone(), session)))
+        };
+        let words = match speaks {
+            GETWORK => {
+                let grant = context.authorize(address, None, None, client.visitor());
+                grant.expect("a good address").take_effect(client, GETWORK);
+                Words::Getwork(getwork::Session::new(client.clone()))
+            }
+            XATUM => lines(Box::new(xatum::Session::new(client.clone()))),
+            _ => lines(Box::new(stratum::Session::new(client.clone(), &context))),
+        };
+        Self {
+            context,
+            detached,
+            words,
+            is_welcome: false,
+        }
+    }
+
+    /// What stratum tells the miner when it subscribes.
+    pub fn extra_nonce(&self) -> [u8; 32] {
+        self.context
+            .coin()
+            .extra_nonces
+            .numbered(self.detached.client.id())
+    }
+
+    /// One line or message of the miner, and all that follows from it, the answers to its shares
+    /// included.
+    pub async fn take(&mut self, line: &str) -> Reply {
+        let mut reply = Reply::default();
+        let mut messages = Vec::new();
+        let next = match &mut self.words {
+            Words::Lines(lines) => lines.line(line, &self.context),
+            Words::Getwork(session) => session.text(line, &self.context, &mut messages),
+        };
+        if let Next::Close(reason) = next {
+            reply.closed = Some(reason);
+        }
+        self.welcome(&mut messages);
+        while let Some(answer) = self.detached.next_answer().await {
+            match &mut self.words {
+                Words::Lines(lines) => lines.answer(answer),
+                Words::Getwork(session) => session.answer(answer.result, &mut messages),
+            }
+        }
+        self.welcome(&mut messages);
+        if let Words::Lines(lines) = &mut self.words {
+            reply.text = lines.take_output();
+        }
+        for message in messages {
+            let Message::Text(text) = message else {
+                panic!("{message:?}");
+            };
+            reply.text.push_str(&text);
+            reply.text.push('\n');
+        }
+        reply
+    }
+
+    /// Sends the newest job to who waits for one.
+    fn welcome(&mut self, messages: &mut Vec<Message>) {
+        let Some(job) = self.context.coin().jobs.newest() else {
+            return;
+        };
+        match &mut self.words {
+            Words::Lines(lines) if lines.is_ready() && !self.is_welcome => {
+                lines.job(&job, &self.context);
+            }
+            Words::Getwork(session) if session.needs_job() || !self.is_welcome => {
+                session.job(&job, &self.context, messages);
+            }
+            Words::Lines(_) | Words::Getwork(_) => return,
+        }
+        self.is_welcome = true;
+    }
+}

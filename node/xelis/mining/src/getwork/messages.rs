@@ -1,0 +1,101 @@
+//! The messages of the getwork dialect, as the official daemon writes and reads them.
+
+use raftpool_coin::Job as _;
+use serde::{Deserialize, Serialize};
+
+use crate::jobs::Job;
+use crate::spelling::Spelling;
+use crate::work::Work;
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Message<'a> {
+    NewJob(NewJob),
+    BlockAccepted,
+    BlockRejected(&'a str),
+}
+
+/// The fields in the daemon's order.
+#[derive(Serialize)]
+struct NewJob {
+    algorithm: String,
+    miner_work: String,
+    /// At least one miner ignores a job of height 0.
+    height: u64,
+    /// Decimal text: the network's difficulty does not fit any number of JSON.
+    difficulty: String,
+    topoheight: u64,
+}
+
+#[derive(Deserialize)]
+struct Submission {
+    /// One miner calls it by its older name.
+    #[serde(alias = "block_template")]
+    miner_work: String,
+}
+
+/// A job with the work that one miner gets of it.
+pub(crate) fn new_job(job: &Job, work: Work, difficulty: u64) -> String {
+    write(&Message::NewJob(NewJob {
+        algorithm: job.algorithm(Spelling::Daemon).into_owned(),
+        miner_work: work.to_hex(),
+        height: job.height(),
+        difficulty: difficulty.to_string(),
+        topoheight: job.topoheight(),
+    }))
+}
+
+/// The answer to an accepted share.
+pub(crate) fn accepted() -> String {
+    write(&Message::BlockAccepted)
+}
+
+/// The answer to a refused share.
+pub(crate) fn rejected(reason: &str) -> String {
+    write(&Message::BlockRejected(reason))
+}
+
+fn write(message: &Message<'_>) -> String {
+    serde_json::to_string(message).expect("text and numbers are always JSON")
+}
+
+/// Reads a message of a miner: the work in a submission, or `None` when it is none.
+pub(crate) fn read(text: &str) -> Option<String> {
+    // The JSON library would also read an array as the fields in their order.
+    if !text.trim_start().starts_with('{') {
+        return None;
+    }
+    let submission: Submission = serde_json::from_str(text).ok()?;
+    Some(submission.miner_work)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn submissions_are_read_under_both_names_and_nothing_else_is() {
+        for (text, work) in [
+            (r#"{"miner_work":"00ff"}"#, Some("00ff")),
+            (r#"{"block_template":"00ff"}"#, Some("00ff")),
+            (
+                "{\"block_template\": \"00ff\", \"more\": [1]}\n",
+                Some("00ff"),
+            ),
+            (r#"["00ff"]"#, None),
+            (r#"{"miner_work":7}"#, None),
+            (r#"{"miner_work":"a","block_template":"b"}"#, None),
+            (r#"{"foo":1}"#, None),
+            (r#""block_accepted""#, None),
+            ("", None),
+        ] {
+            assert_eq!(read(text).as_deref(), work, "{text}");
+        }
+    }
+
+    #[test]
+    fn answers_are_the_daemons() {
+        assert_eq!(accepted(), r#""block_accepted""#);
+        assert_eq!(rejected("a \"b\""), r#"{"block_rejected":"a \"b\""}"#);
+    }
+}

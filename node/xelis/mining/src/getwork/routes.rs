@@ -1,0 +1,246 @@
+//! The door for miners that come over HTTP: `/getwork/{address}/{worker}`.
+//!
+//! The API's HTTP listener belongs to somebody else and may serve before miners are served, so the
+//! routes ask for the way in with every request; a listener of our own has the same routes (module
+//! `http`). Everything that can be wrong with a miner is said as HTTP, since the official miner
+//! prints only that.
+//!
+//! The dialect has no password. What stratum miners say in theirs is said in the query instead
+//! (`?scheme=solo&d=5000`), which reaches the pool also from the official miner, since that one
+//! writes a worker's name into the address as it is. A difficulty may follow the worker's name too.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::ws::rejection::WebSocketUpgradeRejection;
+use axum::extract::{ConnectInfo, Extension, Path, Query, WebSocketUpgrade};
+use axum::http::uri::Scheme;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use raftpool_stratum::login::{is_between_parts, is_difficulty, read_difficulty};
+use raftpool_stratum::{
+    Client, Grant, Refusal, RefusalKind, StratumServer, TOO_MANY_REQUESTS, clean_agent,
+};
+use tokio::time::Instant;
+
+use super::http::Seat;
+use super::session::Session;
+use super::socket::Socket;
+use crate::coin::Context;
+use crate::listeners::GETWORK;
+
+/// Longest message read: a submission has about 250 bytes.
+const MESSAGE_BYTES_MAX: usize = 4 * 1024;
+/// Written bytes that wait for the miner; jobs have about 400.
+const WRITE_BYTES_MAX: usize = 64 * 1024;
+/// Longest worker name, in characters, as at the daemon.
+const WORKER_CHARS_MAX: usize = 32;
+const ONE_REQUEST: &str = "only one request per connection is allowed";
+
+/// The way in to a running server for miners that come over HTTP.
+#[derive(Clone)]
+pub struct GetworkDoor {
+    pub(super) context: Arc<Context>,
+}
+
+/// What a miner says with its request.
+struct ConnectRequest<'a> {
+    remote: SocketAddr,
+    address: &'a str,
+    worker: &'a str,
+    query: Vec<(String, String)>,
+    agent: String,
+    is_encrypted: bool,
+    /// `None`: it has no place yet.
+    seat: Option<Seat>,
+}
+
+impl GetworkDoor {
+    /// The way in to a server; `None` if it serves another coin. It leads nowhere once the server shuts down.
+    pub fn of(server: &StratumServer) -> Option<Self> {
+        server.context().map(|context| Self { context })
+    }
+}
+
+/// The routes of the getwork dialect. `find` gives the way in, or `None` while miners are not
+/// served. They need the remote address as `ConnectInfo<SocketAddr>`, and connections that can be
+/// upgraded. A request that came over TLS has [`Scheme::HTTPS`] among its extensions.
+pub fn getwork_router(
+    find: impl Fn() -> Option<GetworkDoor> + Clone + Send + Sync + 'static,
+) -> Router {
+    let connect =
+        move |ConnectInfo(remote): ConnectInfo<SocketAddr>,
+              path: Result<Path<(String, String)>, PathRejection>,
+              query: Result<Query<Vec<(String, String)>>, QueryRejection>,
+              scheme: Option<Extension<Scheme>>,
+              seat: Option<Extension<Seat>>,
+              headers: HeaderMap,
+              upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>| {
+            let door = find().filter(|door| !door.context.is_shutting_down());
+            async move {
+                let Some(door) = door else {
+                    return refuse(
+                        StatusCode::SERVICE_UNAVAILABLE,
+                        "this node is not serving miners at the moment, use another node",
+                    );
+                };
+                let (path, query) = match (path, query) {
+                    (Ok(Path(path)), Ok(Query(query))) => (path, query),
+                    (Err(rejection), _) => return door.malformed(remote, rejection.body_text()),
+                    (_, Err(rejection)) => return door.malformed(remote, rejection.body_text()),
+                };
+                let agent = headers.get(header::USER_AGENT);
+                let agent = agent.and_then(|agent| agent.to_str().ok());
+                let is_https = scheme.is_some_and(|Extension(scheme)| scheme == Scheme::HTTPS);
+                let request = ConnectRequest {
+                    remote,
+                    address: &path.0,
+                    worker: &path.1,
+                    query: with_bearer(query, &headers),
+                    agent: clean_agent(agent.unwrap_or("getwork")),
+                    is_encrypted: is_https,
+                    seat: seat.map(|Extension(seat)| seat),
+                };
+                door.connect(request, upgrade)
+            }
+        };
+    Router::new().route("/getwork/{address}/{worker}", get(connect))
+}
+
+impl GetworkDoor {
+    fn connect(
+        self,
+        request: ConnectRequest<'_>,
+        upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
+    ) -> Response {
+        let remote = request.remote;
+        if !self.context.allows_request(remote) {
+            self.context
+                .note_rejected_request(remote, RefusalKind::TooMany, TOO_MANY_REQUESTS);
+            return refuse(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
+        }
+        if request.worker.chars().count() > WORKER_CHARS_MAX {
+            let message = format!("the worker name is longer than {WORKER_CHARS_MAX} characters");
+            return self.malformed(remote, message);
+        }
+        let (visitor, place) = match request.seat.as_ref().map(Seat::visitor) {
+            Some(Some(visitor)) => (visitor, None),
+            Some(None) => return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST),
+            None => match self.context.admit(remote, request.is_encrypted) {
+                Ok((visitor, place)) => (visitor, Some(place)),
+                Err(message) => return refuse(StatusCode::SERVICE_UNAVAILABLE, message),
+            },
+        };
+        let (worker, password) = login_of_request(request.worker, &request.query);
+        let granted =
+            self.context
+                .authorize(request.address, Some(worker), Some(&password), &visitor);
+        let grant = match granted {
+            Ok(grant) => grant,
+            Err(refusal) => {
+                self.context.note_rejected_login(remote, &refusal);
+                return refuse(status_of(&refusal), refusal.message);
+            }
+        };
+        let upgrade = match upgrade {
+            Ok(upgrade) => upgrade,
+            Err(rejection) => return rejection.into_response(),
+        };
+        let Some(place) = place.or_else(|| request.seat.and_then(|seat| seat.take())) else {
+            return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST);
+        };
+        let agent = request.agent;
+        // Counted from now on, so that a shutdown waits for it.
+        let token = self.context.delay_shutdown();
+        upgrade
+            .max_message_size(MESSAGE_BYTES_MAX)
+            .max_frame_size(MESSAGE_BYTES_MAX)
+            .read_buffer_size(MESSAGE_BYTES_MAX)
+            .write_buffer_size(MESSAGE_BYTES_MAX)
+            .max_write_buffer_size(WRITE_BYTES_MAX)
+            .on_upgrade(move |socket| async move {
+                let open = |client: &Arc<_>| self.open(client, grant, agent, socket);
+                let served = self.context.clone();
+                // It has said who it is.
+                served.serve(visitor, place, Instant::now(), open).await;
+                drop(token);
+            })
+    }
+
+    fn malformed(&self, remote: SocketAddr, message: String) -> Response {
+        self.context
+            .note_rejected_request(remote, RefusalKind::Malformed, &message);
+        refuse(StatusCode::BAD_REQUEST, message)
+    }
+
+    fn open(
+        &self,
+        client: &Arc<Client>,
+        grant: Grant,
+        agent: String,
+        socket: axum::extract::ws::WebSocket,
+    ) -> Socket {
+        for remark in &grant.remarks {
+            self.context.note_remark(client.remote(), remark);
+        }
+        client.set_agent(agent);
+        grant.take_effect(client, GETWORK);
+        Socket::new(socket, Session::new(client.clone()))
+    }
+}
+
+/// The worker's name, and what would be the password of a stratum miner.
+pub(crate) fn login_of_request<'a>(
+    worker: &'a str,
+    query: &[(String, String)],
+) -> (&'a str, String) {
+    let mut parts: Vec<String> = Vec::new();
+    let begins_with_digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
+    let name = match worker.rsplit_once('+') {
+        Some((name, wanted)) if begins_with_digit(wanted) && read_difficulty(wanted).is_some() => {
+            parts.push(format!("d={wanted}"));
+            name
+        }
+        _ => worker,
+    };
+    parts.extend(query.iter().map(|(key, value)| match &**key {
+        "password" => value.clone(),
+        // What one part of a query says must not pass for another part of a password.
+        _ => match read_difficulty(value).filter(|_| is_difficulty(key)) {
+            Some(difficulty) => format!("{key}={difficulty}"),
+            None => format!("{key}={value}").replace(is_between_parts, "?"),
+        },
+    }));
+    (name, parts.join(";"))
+}
+
+/// The query, and the token of an `Authorization: Bearer` header when the query has none.
+fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(String, String)> {
+    let bearer = || {
+        let header = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
+        let (scheme, token) = header.split_once(' ')?;
+        scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+    };
+    if query.iter().all(|(key, _)| key != "token")
+        && let Some(token) = bearer()
+    {
+        query.push(("token".to_owned(), token.to_owned()));
+    }
+    query
+}
+
+/// What is the miner's fault is not worth trying again.
+fn status_of(refusal: &Refusal) -> StatusCode {
+    if refusal.is_unauthorized() {
+        StatusCode::BAD_REQUEST
+    } else {
+        StatusCode::SERVICE_UNAVAILABLE
+    }
+}
+
+fn refuse(status: StatusCode, reason: impl Into<String>) -> Response {
+    (status, reason.into()).into_response()
+}

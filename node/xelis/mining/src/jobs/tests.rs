@@ -1,0 +1,196 @@
+use tokio_util::sync::CancellationToken;
+
+use super::*;
+use crate::templates::{Pace, follow};
+use crate::testing;
+
+const PACE: Pace = Pace {
+    refresh: Duration::from_secs(15),
+    same_tips: Duration::from_secs(1),
+};
+
+fn template(height: u64, transactions: u8) -> Arc<Template> {
+    testing::template(height, 1_000_000 + height, transactions)
+}
+
+async fn next_of<T: Clone>(cell: &mut watch::Receiver<Option<T>>) -> T {
+    cell.changed().await.unwrap();
+    cell.borrow_and_update().clone().unwrap()
+}
+
+#[test]
+fn jobs_are_found_by_number_until_no_block_on_them_could_be_paid() {
+    let board = JobBoard::new(7, [1; 32]);
+    assert!(board.newest().is_none() && board.find(0).is_none());
+    for height in 100..=124 {
+        board.publish(template(height, 0), 5);
+    }
+    let first = board.oldest_number();
+    assert_eq!(first >> 32, 7);
+    let job = board.find(first).unwrap();
+    assert_eq!((job.template.height, board.heights_late(&job)), (100, 24));
+    assert!(board.find(first - 1).is_none() && board.find(first + 25).is_none());
+    board.publish(template(125, 0), 5);
+    assert!(board.find(first).is_none());
+    assert_eq!(board.find(first + 1).unwrap().template.height, 101);
+    for _ in 0..2 * JOBS_MAX {
+        board.publish(template(126, 0), 5);
+    }
+    assert_eq!(board.known.read().jobs.len(), JOBS_MAX);
+}
+
+#[test]
+fn a_lower_height_after_a_reorder_makes_nothing_late() {
+    let board = JobBoard::new(7, [1; 32]);
+    board.publish(template(100, 0), 5);
+    board.publish(template(99, 0), 5);
+    let job = board.find(board.oldest_number()).unwrap();
+    assert_eq!(board.heights_late(&job), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_tips_go_out_at_once_and_new_transactions_wait() {
+    let board = Arc::new(JobBoard::new(7, [1; 32]));
+    let (sender, receiver) = watch::channel(None);
+    let stop = CancellationToken::new();
+    let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
+    let mut jobs = board.subscribe();
+    let started = Instant::now();
+    let mut next = async || {
+        let job = next_of(&mut jobs).await;
+        (
+            job.template.height,
+            job.template.header.transactions.len(),
+            started.elapsed().as_millis(),
+            job.timestamp_ms,
+        )
+    };
+
+    sender.send_replace(Some(template(100, 0)));
+    assert_eq!(next().await, (100, 0, 0, 1_000_100));
+    sender.send_replace(Some(template(100, 1)));
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    sender.send_replace(Some(template(100, 2)));
+    let (height, transactions, elapsed_ms, _) = next().await;
+    assert_eq!((height, transactions), (100, 2));
+    assert!((1_000..1_010).contains(&elapsed_ms), "{elapsed_ms}");
+    sender.send_replace(Some(template(101, 0)));
+    assert_eq!(
+        (next().await.0, board.newest().unwrap().template.height),
+        (101, 101)
+    );
+
+    // The same template again is no news; its refresh is, and it goes on without a feed.
+    sender.send_replace(Some(template(101, 0)));
+    drop(sender);
+    for refresh in 1..=3 {
+        let (height, _, elapsed_ms, timestamp_ms) = next().await;
+        assert_eq!(height, 101);
+        assert!(elapsed_ms >= 1_000 + refresh * 15_000 && timestamp_ms >= 1_000_101 + 15_000);
+    }
+    stop.cancel();
+    task.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_job_is_earlier_than_its_newest_parent() {
+    let board = Arc::new(JobBoard::new(7, [1; 32]));
+    let mut wanted = board.wanted_parents();
+    let (sender, receiver) = watch::channel(Some(template(100, 0)));
+    let stop = CancellationToken::new();
+    let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
+    let mut jobs = board.subscribe();
+
+    // The newest parent was found by a clock that is 1.9 s ahead; the job waits for the answer.
+    let parents = next_of(&mut wanted).await;
+    assert!(board.newest().is_none());
+    parents.note_latest(1_000_100 + 1_900);
+    let first = next_of(&mut jobs).await;
+    assert_eq!(first.timestamp_ms, 1_000_100 + 1_900);
+    // Other transactions come on the same parents, a second later by a clock that is still behind.
+    sender.send_replace(Some(template(100, 1)));
+    let second = next_of(&mut jobs).await;
+    assert_eq!(second.timestamp_ms, 1_000_100 + 1_900);
+
+    // Nobody answers in time: miners get the job, and a better one with the answer.
+    sender.send_replace(Some(template(101, 0)));
+    let early = next_of(&mut jobs).await;
+    assert_eq!(early.timestamp_ms, 1_000_101);
+    let answered = Instant::now();
+    let parents = wanted.borrow_and_update().clone().unwrap();
+    parents.note_latest(1_000_101 + 1_500);
+    let right = next_of(&mut jobs).await;
+    assert_eq!(
+        (right.timestamp_ms, answered.elapsed()),
+        (1_000_101 + 1_500, Duration::ZERO)
+    );
+    assert_eq!(right.template.height, 101);
+
+    // Once the clock has passed the parent, it is the clock's time again.
+    let refreshed = next_of(&mut jobs).await;
+    assert!(refreshed.timestamp_ms > 1_000_101 + 14_000);
+    stop.cancel();
+    task.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_board_is_forsaken_only_while_no_template_comes_at_all() {
+    let board = Arc::new(JobBoard::new(7, [1; 32]));
+    let (sender, receiver) = watch::channel(Some(template(100, 0)));
+    let stop = CancellationToken::new();
+    let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
+    let mut jobs = board.subscribe();
+    jobs.changed().await.unwrap();
+    // The chain stands still, and a daemon says so: the same template again.
+    for _ in 0..3 {
+        tokio::time::sleep(SILENCE_MAX - Duration::from_secs(1)).await;
+        assert!(!board.is_forsaken());
+        sender.send_replace(Some(template(100, 0)));
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    tokio::time::sleep(SILENCE_MAX + Duration::from_secs(1)).await;
+    assert!(
+        board.is_forsaken(),
+        "jobs are refreshed, but nobody knows the chain"
+    );
+    sender.send_replace(Some(template(200, 0)));
+    jobs.mark_unchanged();
+    jobs.changed().await.unwrap();
+    assert!(!board.is_forsaken());
+    stop.cancel();
+    task.await.unwrap();
+}
+
+#[test]
+fn a_job_keeps_the_difficulty_it_was_sent_with() {
+    let mut sent = SentJobs::default();
+    assert_eq!(sent.difficulty_of(5), None);
+    assert!(sent.sent(5, 100, 1));
+    assert!(!sent.sent(6, 100, 1));
+    assert!(
+        sent.sent(9, 400, 1),
+        "jobs 7 and 8 were skipped by a slow reader"
+    );
+    assert_eq!(
+        sent.difficulty_of(4),
+        None,
+        "sent before this connection had a job"
+    );
+    assert_eq!(sent.difficulty_of(5), Some(100));
+    assert_eq!(sent.difficulty_of(8), Some(100));
+    assert_eq!(sent.difficulty_of(9), Some(400));
+    assert_eq!(sent.difficulty_of(10), None, "not sent yet");
+}
+
+#[test]
+fn changes_before_the_oldest_known_job_are_forgotten() {
+    let mut sent = SentJobs::default();
+    for job in 1..=1_000 {
+        sent.sent(job, job, job.saturating_sub(10));
+    }
+    assert!(sent.changes.len() <= 12, "{}", sent.changes.len());
+    assert_eq!(sent.difficulty_of(990), Some(990));
+    assert!(sent.was_sent(1) && sent.was_sent(1_000));
+    assert!(!sent.was_sent(0) && !sent.was_sent(1_001));
+    assert!(!SentJobs::default().was_sent(0));
+}

@@ -1,0 +1,71 @@
+//! What the algorithm is called: miners know it by different names.
+
+use raftpool_pow::Algorithm;
+
+/// How a miner wants the algorithm to be spelled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Spelling {
+    /// As the daemon does: `xel/v3`.
+    #[default]
+    Daemon,
+    /// The older one: `xel/2`.
+    Legacy,
+}
+
+impl Spelling {
+    /// Which spelling of the present algorithm the miner understands. One that named none, or came
+    /// before the first template, is taken at its word.
+    pub(crate) fn choose(names: Option<&[String]>, now: Option<Algorithm>) -> Result<Self, String> {
+        let Some(names) = names.filter(|names| !names.is_empty()) else {
+            return Ok(Self::default());
+        };
+        let mut legacy = false;
+        for name in names {
+            let Ok(algorithm) = name.parse::<Algorithm>() else {
+                continue;
+            };
+            if now.is_some_and(|now| now != algorithm) {
+                continue;
+            }
+            if !name.eq_ignore_ascii_case(algorithm.legacy_name()) {
+                return Ok(Self::Daemon);
+            }
+            legacy = true;
+        }
+        match (legacy, now) {
+            (true, _) => Ok(Self::Legacy),
+            (false, Some(now)) => Err(format!(
+                "this pool mines {now}, which is not among the miner's algorithms"
+            )),
+            (false, None) => Err("the miner offered no XELIS algorithm".to_owned()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn spelling(names: &[&str], now: Option<Algorithm>) -> Option<Spelling> {
+        let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
+        Spelling::choose(Some(&names), now).ok()
+    }
+
+    #[test]
+    fn algorithm_is_spelled_as_the_miner_does() {
+        let v3 = Some(Algorithm::V3);
+        assert_eq!(Spelling::choose(None, v3), Ok(Spelling::Daemon));
+        let (daemon, legacy) = (Some(Spelling::Daemon), Some(Spelling::Legacy));
+        assert_eq!(spelling(&[], v3), daemon);
+        assert_eq!(spelling(&["xel/v3"], v3), daemon);
+        assert_eq!(spelling(&["xel/2"], v3), legacy);
+        assert_eq!(spelling(&["XEL/2"], v3), legacy);
+        assert_eq!(spelling(&["xel/2", "xel/v3"], v3), daemon);
+        assert_eq!(spelling(&["rx/0", "xel/1", "xel/2"], v3), legacy);
+        assert_eq!(spelling(&["xel/1"], v3), None, "version 2 only");
+        assert_eq!(spelling(&["xel/1"], Some(Algorithm::V2)), legacy);
+        assert_eq!(spelling(&["xel/1"], None), legacy);
+        assert_eq!(spelling(&["rx/0"], v3), None);
+        assert_eq!(spelling(&["rx/0"], None), None);
+    }
+}

@@ -1,0 +1,6 @@
+//! The stratum dialect: lines of JSON.
+
+pub(crate) mod messages;
+mod session;
+
+pub(crate) use session::Session;

@@ -1,0 +1,322 @@
+//! What a stratum connection has agreed on with its miner, and what follows from each request. No
+//! I/O: lines go in, bytes to write and steps to take come out.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use raftpool_ledger::command::RejectReason;
+use raftpool_stratum::{
+    Answer, Client, LinePacing, LineSession, MalformedLines, Next, Protocol, Refusal, RefusalKind,
+    RequestId, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+};
+
+use crate::coin::{Context, Xelis};
+use crate::jobs::{Job, NoSuchJob, SentJobs};
+use crate::listeners::loses_lines;
+use crate::spelling::Spelling;
+use crate::stratum::messages::{self, Call, Level, Request};
+use crate::xatum;
+
+/// Refused authorize requests after which a connection is closed that was never authorized.
+const AUTHORIZE_FAILURES_MAX: u32 = 3;
+
+/// Sentences for a miner's owner that wait for the first job; further ones are not said.
+const REMARKS_MAX: usize = 8;
+
+/// How tnn-miner reads stratum: into buffers of Boost, which ask for 512 bytes.
+const PACING: LinePacing = LinePacing {
+    gap: Duration::from_millis(100),
+    read_bytes: Some(512),
+};
+
+/// One miner's session.
+pub(crate) struct Session {
+    client: Arc<Client>,
+    extra_nonce: [u8; 32],
+    is_subscribed: bool,
+    spelling: Spelling,
+    /// One marketplace wants `"error":null` in good answers.
+    wants_error_null: bool,
+    authorize_failures: u32,
+    malformed_lines: MalformedLines,
+    /// Before it was authorized.
+    early_requests: u32,
+    sent: SentJobs,
+    /// Whether it may have lost what it was told of its difficulty.
+    is_forgetful: bool,
+    has_job: bool,
+    /// Sentences for the miner's owner, to be written behind a job.
+    remarks: Vec<String>,
+    /// Whether the owner was told that the connection's rigs are one worker.
+    is_told_of_rigs: bool,
+}
+
+impl LineSession<Xelis> for Session {
+    /// Subscribed and authorized: ready for jobs.
+    fn is_ready(&self) -> bool {
+        self.is_subscribed && self.client.is_authorized()
+    }
+
+    /// Xatum has a word and a tilde where stratum has a brace.
+    fn detect(&self, first_line: &str) -> Option<Box<dyn LineSession<Xelis>>> {
+        match xatum::is_message(first_line) {
+            true => Some(Box::new(xatum::Session::new(self.client.clone()))),
+            false => None,
+        }
+    }
+
+    fn line(&mut self, line: &str, context: &Context, out: &mut BytesMut) -> Next {
+        if line.trim().is_empty() {
+            return Next::Continue;
+        }
+        if !self.client.is_authorized() {
+            self.early_requests += 1;
+            if self.early_requests > context.requests_before_authorization_max() {
+                let message = "too many requests before authorization";
+                self.refuse_line(RefusalKind::TooMany, message, context, out);
+                return Next::Close("chatty");
+            }
+            if !context.allows_request(self.client.remote()) {
+                self.refuse_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
+                return Next::Close(TOO_FAST);
+            }
+        }
+        match messages::parse(line) {
+            Ok(Request { id, call }) => self.request(id, call, context, out),
+            Err(problem) => {
+                self.refuse_line(RefusalKind::Malformed, problem, context, out);
+                if self.malformed_lines.note(context.malformed_lines_max()) {
+                    return Next::Close("malformed");
+                }
+                Next::Continue
+            }
+        }
+    }
+
+    fn answer(&self, Answer { id, result }: Answer, out: &mut BytesMut) {
+        self.write_answer(&id, result, out);
+    }
+
+    /// Writes a job, preceded by its difficulty when that is another one than before, or when the
+    /// miner may have lost it.
+    fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
+        let Some(difficulty) = context.difficulty_for(&self.client, job) else {
+            return;
+        };
+        let oldest_known = context.coin().jobs.oldest_number();
+        if self.sent.sent(job.number, difficulty, oldest_known) || self.is_forgetful {
+            messages::write_set_difficulty(out, difficulty);
+        }
+        out.extend_from_slice(job.frame(self.spelling));
+        self.has_job = true;
+    }
+
+    fn remarks(&mut self, out: &mut BytesMut) {
+        if self.has_job {
+            for remark in self.remarks.drain(..) {
+                messages::write_print(out, Level::Warning, &remark);
+            }
+        }
+    }
+
+    fn ping(&self, out: &mut BytesMut) {
+        messages::write_ping(out);
+    }
+
+    fn last_word(&self, message: &str, out: &mut BytesMut) {
+        messages::write_refusal(out, &RequestId::null(), &Refusal::other(message));
+    }
+
+    fn pacing(&self) -> Option<LinePacing> {
+        self.client
+            .agent()
+            .is_some_and(loses_lines)
+            .then_some(PACING)
+    }
+}
+
+impl Session {
+    pub(crate) fn new(client: Arc<Client>, context: &Context) -> Self {
+        Self {
+            extra_nonce: context.coin().extra_nonces.numbered(client.id()),
+            client,
+            is_subscribed: false,
+            spelling: Spelling::default(),
+            wants_error_null: false,
+            authorize_failures: 0,
+            malformed_lines: MalformedLines::default(),
+            early_requests: 0,
+            sent: SentJobs::default(),
+            is_forgetful: false,
+            has_job: false,
+            remarks: Vec::new(),
+            is_told_of_rigs: false,
+        }
+    }
+
+    fn write_answer(&self, id: &RequestId, result: Result<(), Refusal>, out: &mut BytesMut) {
+        match result {
+            Ok(()) => messages::write_result(out, id, &true, self.wants_error_null),
+            Err(refusal) => messages::write_refusal(out, id, &refusal),
+        }
+    }
+
+    fn request(
+        &mut self,
+        id: RequestId,
+        call: Call,
+        context: &Context,
+        out: &mut BytesMut,
+    ) -> Next {
+        match call {
+            Call::Subscribe { agent, algorithms } => {
+                self.subscribe(&id, &agent, algorithms.as_deref(), context, out);
+            }
+            Call::Authorize {
+                user,
+                worker,
+                password,
+            } => {
+                let result = self.authorize(&user, worker.as_deref(), password.as_deref(), context);
+                let refused = result.as_ref().err();
+                let closes = refused.and_then(|refusal| self.note_refusal(refusal, context));
+                self.write_answer(&id, result, out);
+                self.remarks(out);
+                if let Some(reason) = closes {
+                    return Next::Close(reason);
+                }
+            }
+            Call::Submit(submission) => {
+                let submitted = self.submit(&id, submission, context);
+                if let Err(refusal) = submitted {
+                    messages::write_refusal(out, &id, &refusal);
+                }
+                self.remarks(out);
+            }
+            Call::Ping => messages::write_pong(out, &id),
+            Call::Ignored => {}
+            Call::Harmless if id.is_null() => {}
+            Call::Harmless => messages::write_result(out, &id, &true, self.wants_error_null),
+            Call::Unknown(_) if id.is_null() => {}
+            Call::Unknown(method) => {
+                let refusal = Refusal::other(format!("unknown method `{method}`"));
+                messages::write_refusal(out, &id, &refusal);
+            }
+        }
+        Next::Continue
+    }
+
+    /// Refuses a line without having read a request in it.
+    fn refuse_line(&self, kind: RefusalKind, words: &str, context: &Context, out: &mut BytesMut) {
+        context.note_rejected_request(self.client.remote(), kind, words);
+        messages::write_refusal(out, &RequestId::null(), &Refusal::other(words));
+    }
+
+    /// Returns why the connection is closed, when that was one refusal too many. One that works is
+    /// not closed for what it asks for besides: all miners of a proxy would go with it.
+    fn note_refusal(&mut self, refusal: &Refusal, context: &Context) -> Option<&'static str> {
+        let is_too_often = context.note_rejected_login(self.client.remote(), refusal);
+        if self.client.is_authorized() {
+            return None;
+        }
+        self.authorize_failures += 1;
+        let is_too_often = is_too_often || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
+        refusal
+            .closes
+            .or_else(|| is_too_often.then_some("unauthorized"))
+    }
+
+    fn subscribe(
+        &mut self,
+        id: &RequestId,
+        agent: &str,
+        algorithms: Option<&[String]>,
+        context: &Context,
+        out: &mut BytesMut,
+    ) {
+        // A second subscribe on the connection gets the same answer and changes no name.
+        self.client.set_agent(agent.into());
+        match context.coin().jobs.choose_spelling(algorithms) {
+            Ok(spelling) => self.spelling = spelling,
+            Err(problem) => {
+                context.note_rejected_request(
+                    self.client.remote(),
+                    RefusalKind::Algorithm,
+                    &problem,
+                );
+                messages::write_refusal(out, id, &Refusal::other(&problem));
+                messages::write_print(out, Level::Error, &problem);
+                return;
+            }
+        }
+        self.is_forgetful = loses_lines(agent);
+        self.wants_error_null = agent.to_ascii_lowercase().contains("nicehash");
+        self.is_subscribed = true;
+        let extra_nonce = hex::encode(self.extra_nonce);
+        let session = &extra_nonce[..16];
+        let result = (
+            session,
+            &extra_nonce,
+            extra_nonce.len() / 2,
+            context.coin().jobs.miner_key_hex(),
+        );
+        messages::write_result(out, id, &result, self.wants_error_null);
+    }
+
+    fn authorize(
+        &mut self,
+        user: &str,
+        worker: Option<&str>,
+        password: Option<&str>,
+        context: &Context,
+    ) -> Result<(), Refusal> {
+        if let Some(remarks) = context.authorize_again(user, worker, password, &self.client) {
+            self.remarks.extend(remarks?);
+            self.remarks.truncate(REMARKS_MAX);
+            return Ok(());
+        }
+        let mut grant = context.authorize(user, worker, password, self.client.visitor())?;
+        self.remarks.append(&mut grant.remarks);
+        grant.take_effect(&self.client, Protocol::STRATUM);
+        Ok(())
+    }
+
+    fn submit(
+        &mut self,
+        id: &RequestId,
+        submission: Result<messages::Submission, &'static str>,
+        context: &Context,
+    ) -> Result<(), Refusal> {
+        if !self.is_ready() {
+            let message = "subscribe and authorize before sending shares";
+            return Err(context.reject(&self.client, RejectReason::Unauthorized, message));
+        }
+        let submission = submission
+            .map_err(|problem| context.reject(&self.client, RejectReason::Malformed, problem))?;
+        if let Some(sender) = &submission.sender {
+            let checked = self.client.check_sender(sender);
+            let other_rig = checked.map_err(|problem| {
+                context.reject(&self.client, RejectReason::Unauthorized, problem)
+            })?;
+            if !self.is_told_of_rigs {
+                self.is_told_of_rigs = other_rig.is_some();
+                self.remarks.extend(other_rig);
+            }
+        }
+        let found = context.coin().jobs.find_sent(submission.job, &self.sent);
+        let (job, difficulty) = found.map_err(|problem| match problem {
+            NoSuchJob::Unknown => context.reject_unknown_job(&self.client),
+            NoSuchJob::TooOld { heights_late_min } => {
+                context.reject_expired_job(&self.client, heights_late_min)
+            }
+        })?;
+        let submitted = SubmittedShare {
+            id: id.clone(),
+            work: job.work(submission.nonce, self.extra_nonce),
+            job,
+            difficulty,
+        };
+        context.submit(&self.client, submitted)
+    }
+}

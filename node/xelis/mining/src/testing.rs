@@ -1,0 +1,77 @@
+//! A network without daemons, and a job that no daemon gave.
+
+use std::sync::Arc;
+
+use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
+use raftpool_ledger::Clock;
+use raftpool_ledger::testing::MemoryCluster;
+use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use tokio::sync::watch;
+
+use crate::XelisParts;
+use crate::jobs::{Job, JobBoard};
+
+const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
+
+/// No daemon and no template.
+pub(crate) fn parts() -> XelisParts {
+    XelisParts {
+        daemons: DaemonSet::start(Vec::new(), Network::Devnet),
+        templates: watch::Sender::new(None).subscribe(),
+        extra_nonce_key: [9; 32],
+        pool_address: Address::parse(POOL, Network::Devnet).unwrap(),
+        network: Network::Devnet,
+    }
+}
+
+struct StoppedClock;
+
+impl Clock for StoppedClock {
+    fn now_ms(&self) -> u64 {
+        1_700_000_000_000
+    }
+}
+
+/// A server over an empty ledger.
+pub(crate) async fn server() -> StratumServer {
+    let server_parts = StratumParts {
+        cluster: Arc::new(MemoryCluster::new()),
+        clock: Arc::new(StoppedClock),
+        registry: prometheus::Registry::new(),
+        identity: NodeIdentity {
+            node_id: 1,
+            epoch: 1,
+        },
+    };
+    let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
+    crate::start(config, server_parts, parts()).await.unwrap()
+}
+
+/// A template with so many transactions, on a tip that all of its height have.
+pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<Template> {
+    let header = BlockHeader {
+        version: 6,
+        height,
+        timestamp_ms,
+        nonce: 0,
+        extra_nonce: [0; 32],
+        tips: vec![Hash([u8::try_from(height % 251).unwrap(); 32])],
+        transactions: (0..transactions).map(|number| Hash([number; 32])).collect(),
+        miner_key: [5; 32],
+    };
+    Arc::new(Template {
+        work_hash: header.work_hash(),
+        header,
+        algorithm: Algorithm::V3,
+        height,
+        topoheight: height,
+        difficulty: Difficulty::from_u64(u64::MAX).unwrap(),
+        miner_reward_atomic: 0,
+    })
+}
+
+/// Publishes a job.
+pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
+    jobs.publish(template(1, 1, 0), 1)
+}

@@ -1,0 +1,137 @@
+//! What a miner hashes, and what its hash is worth.
+
+use std::fmt::Display;
+
+use base64::Engine;
+use base64::alphabet::STANDARD;
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use raftpool_chain::MinerWork;
+use raftpool_pow::{Difficulty, WORK_SIZE};
+
+use super::jobs::Job;
+
+/// Base64 as Go and C++ write it; whether it is padded makes no difference.
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &STANDARD,
+    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
+);
+
+/// The bytes that one miner hashed for one share.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Work(pub(crate) MinerWork);
+
+impl Work {
+    /// Reads a work in hexadecimal digits.
+    ///
+    /// # Errors
+    /// A sentence for the miner.
+    pub(crate) fn from_hex(text: &str) -> Result<Self, &'static str> {
+        if text.len() != 2 * WORK_SIZE {
+            return Err("the work must have 224 hexadecimal digits");
+        }
+        let mut bytes = [0; WORK_SIZE];
+        hex::decode_to_slice(text, &mut bytes)
+            .map_err(|_| "the work must consist of hexadecimal digits")?;
+        Ok(Self(MinerWork::from_bytes(&bytes)))
+    }
+
+    pub(crate) fn to_hex(self) -> String {
+        hex::encode(self.0.to_bytes())
+    }
+
+    /// Reads a work in base64.
+    ///
+    /// # Errors
+    /// A sentence for the miner.
+    pub(crate) fn from_base64(text: &str) -> Result<Self, &'static str> {
+        const PROBLEM: &str = "the data must be 112 bytes in base64";
+        if text.len() > WORK_SIZE.div_ceil(3) * 4 {
+            return Err(PROBLEM);
+        }
+        let bytes = BASE64.decode(text).map_err(|_| PROBLEM)?;
+        let bytes: [u8; WORK_SIZE] = bytes.try_into().map_err(|_| PROBLEM)?;
+        Ok(Self(MinerWork::from_bytes(&bytes)))
+    }
+
+    pub(crate) fn to_base64(self) -> String {
+        BASE64.encode(self.0.to_bytes())
+    }
+
+    /// Tells it from every other work: half of a hash of it, and not the one that is mined.
+    pub(crate) fn fingerprint(&self) -> u128 {
+        let mut head = [0; 16];
+        head.copy_from_slice(&self.0.block_hash().0[..16]);
+        u128::from_be_bytes(head)
+    }
+}
+
+/// Hashes works. Each thread has one of its own, with a scratchpad.
+pub(crate) struct Hasher(raftpool_pow::Hasher);
+
+impl Hasher {
+    pub(crate) fn new() -> Self {
+        Self(raftpool_pow::Hasher::new())
+    }
+
+    /// The hash that decides about a work of a job; `None` when it has none.
+    pub(crate) fn hash(&mut self, job: &Job, work: &Work) -> Option<[u8; 32]> {
+        let bytes = work.0.to_bytes();
+        self.0.hash(job.template.algorithm, &bytes).ok()
+    }
+}
+
+/// Whether a hash is good enough for a share of this difficulty.
+pub(crate) fn meets(hash: &[u8; 32], difficulty: u64) -> bool {
+    Difficulty::from_u64(difficulty).is_ok_and(|difficulty| difficulty.target().is_met_by(hash))
+}
+
+/// Whether a hash that a miner has written meets a difficulty in either order of its bytes: one
+/// miner writes it backwards on some machines.
+pub(crate) fn may_meet(mut hash: [u8; 32], difficulty: u64) -> bool {
+    let Ok(difficulty) = Difficulty::from_u64(difficulty) else {
+        return true;
+    };
+    let target = difficulty.target();
+    target.is_met_by(&hash) || {
+        hash.reverse();
+        target.is_met_by(&hash)
+    }
+}
+
+/// The largest difficulty that a hash meets.
+pub(crate) fn difficulty_of(hash: &[u8; 32]) -> impl Display + use<> {
+    Difficulty::of_hash(hash)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_work_is_read_whole_or_not_at_all() {
+        let work = Work::from_hex(&"5a".repeat(112)).unwrap();
+        assert_eq!(work.0.to_bytes(), [0x5a; WORK_SIZE]);
+        for text in ["", "5a", &"5a".repeat(111), &"zz".repeat(112)] {
+            assert!(Work::from_hex(text).is_err(), "{text}");
+        }
+        let padded = work.to_base64();
+        let bare = padded.trim_end_matches('=');
+        assert_ne!(padded, bare);
+        for text in [&padded, bare] {
+            assert_eq!(Work::from_base64(text), Ok(work));
+        }
+        for text in ["", "zz", "?", &padded.repeat(2), &BASE64.encode([1; 111])] {
+            assert!(Work::from_base64(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_hash_that_was_written_counts_in_both_orders() {
+        let mut hash = [0xff; 32];
+        assert!(may_meet(hash, 1) && !may_meet(hash, 300));
+        hash[0] = 0;
+        assert!(may_meet(hash, 256) && !may_meet(hash, 1 << 20));
+        hash.reverse();
+        assert!(may_meet(hash, 256) && !meets(&hash, 256));
+    }
+}

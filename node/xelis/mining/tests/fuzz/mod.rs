@@ -1,0 +1,79 @@
+//! Fuzz targets for everything a stranger's bytes reach: each a test that begins with its corpus,
+//! goes on with mutations of it for `RAFTPOOL_FUZZ_SECONDS` (2), and keeps what brought a new
+//! outcome. Nothing but stable Rust is needed; `make fuzz SECONDS=3600` runs them for long.
+//!
+//! `RAFTPOOL_TEST_SEED` repeats a run. An input that fails is made as small as it gets and printed;
+//! put into the corpus, it stays a test for ever.
+
+mod corpus;
+mod engine;
+mod mutate;
+mod oracle;
+mod sessions;
+
+use raftpool_stratum::Protocol;
+use raftpool_xelis_mining::fuzzing;
+use raftpool_xelis_mining::{GETWORK, XATUM};
+
+use corpus::{bytes, files, lines};
+use engine::fuzz;
+
+#[test]
+fn line_codec() {
+    fuzz(
+        "line_codec",
+        files("line_codec"),
+        raftpool_stratum::fuzzing::lines,
+    );
+}
+
+#[test]
+fn stratum_request() {
+    fuzz("stratum_request", lines("stratum"), fuzzing::request);
+}
+
+#[test]
+fn xatum_message() {
+    fuzz("xatum_message", lines("xatum"), fuzzing::xatum_message);
+}
+
+#[test]
+fn getwork_message() {
+    fuzz(
+        "getwork_message",
+        lines("getwork"),
+        fuzzing::getwork_message,
+    );
+}
+
+#[test]
+fn getwork_address() {
+    let seeds = lines("getwork_address");
+    fuzz("getwork_address", seeds, fuzzing::getwork_address);
+}
+
+#[test]
+fn proxy_header() {
+    fuzz(
+        "proxy_header",
+        bytes("proxy_header"),
+        raftpool_stratum::fuzzing::proxy_header,
+    );
+}
+
+#[test]
+fn stratum_session() {
+    let mut seeds = files("stratum");
+    seeds.extend(files("xatum"));
+    sessions::fuzz_sessions("stratum_session", Protocol::STRATUM, seeds);
+}
+
+#[test]
+fn xatum_session() {
+    sessions::fuzz_sessions("xatum_session", XATUM, files("xatum"));
+}
+
+#[test]
+fn getwork_session() {
+    sessions::fuzz_sessions("getwork_session", GETWORK, files("getwork"));
+}

@@ -1,0 +1,10 @@
+//! The mining protocols over real connections, and their fuzz targets.
+
+#![forbid(unsafe_code)]
+#![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
+
+mod emulators;
+mod fuzz;
+mod stratum;
+
+use stratum::harness;

@@ -1,0 +1,127 @@
+//! Certificates for one test, and miners that use TLS.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use raftpool_stratum::{Encryption, Listener, Protocol, ServerCertificate, StratumConfig};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use super::{Pool, Wire, config};
+
+pub const NAME: &str = "pool.example";
+
+/// A certificate in files, and what a miner must trust to accept it.
+pub struct Files {
+    pub directory: tempfile::TempDir,
+    pub trusted: CertificateDer<'static>,
+}
+
+impl Files {
+    pub fn new() -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let trusted = write_certificate(&directory);
+        Self { directory, trusted }
+    }
+
+    pub fn paths(&self) -> [PathBuf; 2] {
+        paths(&self.directory)
+    }
+
+    pub fn open(&self) -> Arc<ServerCertificate> {
+        let [certificate, key] = self.paths();
+        ServerCertificate::open(&certificate, &key).unwrap()
+    }
+
+    pub fn replace(&mut self) {
+        self.trusted = write_certificate(&self.directory);
+    }
+}
+
+fn paths(directory: &tempfile::TempDir) -> [PathBuf; 2] {
+    ["pool.crt", "pool.key"].map(|name| directory.path().join(name))
+}
+
+fn write_certificate(directory: &tempfile::TempDir) -> CertificateDer<'static> {
+    let made = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
+    let [certificate_path, key_path] = paths(directory);
+    std::fs::write(certificate_path, made.cert.pem()).unwrap();
+    std::fs::write(key_path, made.signing_key.serialize_pem()).unwrap();
+    made.cert.der().clone()
+}
+
+pub fn listener(speaks: Protocol, encryption: Encryption) -> Listener {
+    Listener {
+        speaks,
+        encryption,
+        ..Listener::plain(([127, 0, 0, 1], 0).into())
+    }
+}
+
+pub fn over_tls(encryption: Encryption, files: &Files) -> StratumConfig {
+    StratumConfig {
+        listeners: vec![listener(Protocol::STRATUM, encryption)],
+        certificate: Some(files.open()),
+        ..config()
+    }
+}
+
+pub async fn handshake(
+    stream: TcpStream,
+    trusted: &CertificateDer<'static>,
+) -> std::io::Result<TlsStream<TcpStream>> {
+    let mut roots = RootCertStore::empty();
+    roots.add(trusted.clone()).unwrap();
+    #[expect(deprecated, reason = "ring is the only provider that is built")]
+    let provider = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let name = ServerName::try_from(NAME).unwrap();
+    TlsConnector::from(Arc::new(config))
+        .connect(name, stream)
+        .await
+}
+
+/// How a miner reaches a pool.
+#[derive(Debug, Clone, Copy)]
+pub enum Protection {
+    Plain,
+    Tls,
+}
+
+impl Pool {
+    /// A pool with one port for plain text and TLS.
+    pub async fn one_port() -> Self {
+        Self::with_tls(Encryption::Both, |_| {}).await
+    }
+
+    /// A pool with a certificate of its own.
+    pub async fn with_tls(encryption: Encryption, change: impl FnOnce(&mut StratumConfig)) -> Self {
+        let files = Files::new();
+        let mut config = over_tls(encryption, &files);
+        change(&mut config);
+        let mut pool = Self::with(config).await;
+        pool.files = Some(files);
+        pool
+    }
+
+    /// What its miners must trust.
+    pub fn trusted(&self) -> &CertificateDer<'static> {
+        &self.files.as_ref().unwrap().trusted
+    }
+
+    pub async fn wire(&self, protection: Protection) -> Box<dyn Wire> {
+        let stream = TcpStream::connect(self.address()).await.unwrap();
+        stream.set_nodelay(true).unwrap();
+        match protection {
+            Protection::Plain => Box::new(stream),
+            Protection::Tls => Box::new(handshake(stream, self.trusted()).await.unwrap()),
+        }
+    }
+}

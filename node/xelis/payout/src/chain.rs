@@ -1,0 +1,153 @@
+//! The rules of XELIS for payouts, and the pool's account on its daemons.
+
+use std::sync::Arc;
+
+use raftpool_chain::{
+    Address, BoxFuture, EXTRA_DATA_BYTES_MAX, Network, PayoutDaemon, PeersNeeded,
+    SubmitTransactionAnswer,
+};
+use raftpool_coin::payout::{
+    Answer, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SyncStatus,
+};
+use raftpool_ledger::StateError;
+use raftpool_ledger::coin::CoinParams;
+use raftpool_ledger::view::LedgerView;
+
+use crate::daemon::adapt;
+use crate::errors::daemon_error;
+use crate::integrated::integrated_payee;
+
+/// Most fees that are believed when one daemon says so and no other one agrees: 50 XEL, ten calls of
+/// contracts that use all the gas they may. Transfers hardly count: a full one (255 payees, 84 KiB)
+/// costs its miner 0.02 XEL, and 0.28 XEL if all its payees are new. Without a bound one wrong daemon
+/// could make the pool owe more than it has; above it an operator can confirm the block.
+const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
+
+/// Most gas that one call of a contract may use (`MAX_GAS_USAGE_PER_TX` of the daemon): 5 XEL.
+const CALL_GAS_MAX_ATOMIC: u64 = 500_000_000;
+
+pub(crate) struct XelisChain {
+    pub(crate) daemons: Arc<dyn PayoutDaemon>,
+    pub(crate) pool_address: Address,
+    pub(crate) network: Network,
+    pub(crate) peers_needed: PeersNeeded,
+}
+
+impl PayoutChain for XelisChain {
+    fn params(&self) -> CoinParams {
+        CoinParams::DEFAULT
+    }
+
+    fn network(&self) -> String {
+        self.network.to_string()
+    }
+
+    fn pool_address(&self) -> &str {
+        self.pool_address.as_str()
+    }
+
+    fn unverified_fees_max_atomic(&self) -> u64 {
+        FEES_OF_ONE_DAEMON_MAX_ATOMIC
+    }
+
+    fn slots(&self) -> Slots<'_> {
+        Slots::Nonces(self)
+    }
+
+    fn daemons(&self) -> Arc<dyn Daemon> {
+        adapt(self.daemons.clone())
+    }
+
+    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
+        self.daemons.opinions().into_iter().map(adapt).collect()
+    }
+
+    fn missing_opinions(&self) -> Vec<(String, String)> {
+        self.daemons.missing_opinions()
+    }
+
+    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
+        Box::pin(async move {
+            let sync = self.daemons.sync_status().await.map_err(daemon_error)?;
+            Ok(SyncStatus {
+                our_topoheight: sync.our_topoheight,
+                best_topoheight: sync.best_topoheight,
+                lacks_peers: !self.peers_needed.are_met_by(&sync),
+            })
+        })
+    }
+
+    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+        Box::pin(async move {
+            let answer = self
+                .daemons
+                .submit_transaction(tx)
+                .await
+                .map_err(daemon_error)?;
+            Ok((meaning(&answer), describe(&answer)))
+        })
+    }
+
+    fn check_payee(&self, address: &str) -> Result<(), String> {
+        let parsed = Address::parse_payee(address, self.network);
+        parsed.map(drop).map_err(|error| error.to_string())
+    }
+
+    /// The data of integrated addresses is limited per transaction.
+    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+        let mut bytes = 0;
+        let fits = |(address, _): &&(String, u64)| {
+            let address = Address::parse_payee(address, self.network);
+            bytes += address.map_or(0, |address| address.extra_data_bytes());
+            bytes <= EXTRA_DATA_BYTES_MAX
+        };
+        payees.iter().take_while(fits).count()
+    }
+
+    fn payee_of(&self, view: &LedgerView<'_>, transfer: &SpentTo) -> Result<String, StateError> {
+        let integrated = integrated_payee(view, transfer, self.network)?;
+        Ok(integrated.unwrap_or_else(|| transfer.address.clone()))
+    }
+}
+
+impl NonceSource for XelisChain {
+    fn stable_nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
+        Box::pin(async move {
+            self.daemons
+                .stable_nonce(&self.pool_address)
+                .await
+                .map_err(daemon_error)
+        })
+    }
+
+    fn nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
+        Box::pin(async move {
+            self.daemons
+                .nonce(&self.pool_address)
+                .await
+                .map_err(daemon_error)
+        })
+    }
+}
+
+fn meaning(answer: &SubmitTransactionAnswer) -> Answer {
+    use SubmitTransactionAnswer as A;
+    match answer {
+        A::Accepted | A::AlreadyPending | A::AlreadyExecuted => Answer::Taken,
+        A::NonceConflict { .. } => Answer::SlotContested,
+        A::TryLater { .. } => Answer::TryLater,
+        A::Refused { .. } => Answer::Refused,
+    }
+}
+
+fn describe(answer: &SubmitTransactionAnswer) -> String {
+    use SubmitTransactionAnswer as A;
+    match answer {
+        A::Accepted => "accepted".into(),
+        A::AlreadyPending => "already pending".into(),
+        A::AlreadyExecuted => "already executed".into(),
+        A::NonceConflict { kind, message } => format!("nonce conflict: {message} ({kind})"),
+        A::TryLater { kind, message } => format!("try later: {message} ({kind})"),
+        A::Refused { kind, message } => format!("rejected: {message} ({kind})"),
+    }
+}

@@ -1,0 +1,44 @@
+//! Why a call failed, and who can do something about it.
+//!
+//! A payee is suspected only when the wallet names a reason that lies in a payee. All else is the
+//! wallet's own trouble, also what it has no name for: a damaged database, a balance that it cannot
+//! read, a daemon that it has lost. Leaving payees out for that would punish whoever came last.
+
+use raftpool_chain::ChainError;
+use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
+
+/// Kinds of refusals that are about whom a transaction pays.
+const ABOUT_PAYEES: [&str; 4] = [
+    "SENDER_IS_RECEIVER",
+    "INVALID_NETWORK",
+    "INVALID_ADDRESS_PARAMS",
+    "EXTRA_DATA_AND_INTEGRATED_ADDRESS",
+];
+
+/// HTTP's responses to a wrong user name or password.
+const DENIALS: [u16; 2] = [401, 403];
+
+pub(crate) fn wallet_error(error: ChainError) -> WalletError {
+    let message = error.with_causes();
+    let kind = match error {
+        ChainError::Rpc { kind, .. } if ABOUT_PAYEES.contains(&kind.as_str()) => {
+            WalletErrorKind::Payee
+        }
+        ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
+        ChainError::Unreachable { .. }
+        | ChainError::WrongNetwork { .. }
+        | ChainError::NoHealthyDaemon { .. } => WalletErrorKind::Unreachable,
+        ChainError::HttpStatus { status, .. } if DENIALS.contains(&status) => {
+            WalletErrorKind::Denied(status)
+        }
+        _ => WalletErrorKind::Other,
+    };
+    WalletError { kind, message }
+}
+
+pub(crate) fn daemon_error(error: ChainError) -> DaemonError {
+    DaemonError {
+        message: error.with_causes(),
+        is_rejection: matches!(error, ChainError::Rpc { .. } | ChainError::OtherNode { .. }),
+    }
+}

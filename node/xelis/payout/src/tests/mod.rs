@@ -1,0 +1,24 @@
+//! The control loops against a real ledger in memory and a chain that fits into a test.
+
+mod chain;
+mod endpoints;
+pub(crate) mod fixtures;
+mod node_cluster;
+pub(crate) mod world;
+
+mod conditions;
+mod kills;
+mod matrix;
+mod recovery;
+mod rows;
+mod rules;
+mod scanner;
+mod schedule;
+mod service;
+mod settler;
+mod simulation;
+mod standstill;
+mod states;
+mod strays;
+mod untrusted;
+mod wallet_watch;

@@ -1,0 +1,433 @@
+//! Random schedules: two nodes, faults at every call, crashes, changes of leadership, reorders,
+//! a base fee that moves, and an operator who acts at random.
+//! Whatever happens, the chain and the books tell the same story, and when the faults stop
+//! everything comes to its end.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use parking_lot::Mutex;
+use raftpool_chain::Hash;
+use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    AbandonPayout, Account, HoldAddress, MoveFunds, PausePayouts, ReleasePayout,
+};
+use raftpool_ledger::testing::Fault;
+use raftpool_ledger::view::BlockStatus;
+use raftpool_ledger::{Cluster, Outcome};
+
+use super::endpoints::Fate;
+use super::fixtures::{Random, miner};
+use super::node_cluster::NodeCluster;
+use super::world::{Node, World, kill, survive};
+use raftpool_payout::testing::BlockSettler;
+use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout::{PayoutStep, StepHook};
+
+const SEEDS: u64 = 600;
+const STEPS: u32 = 400;
+const MINERS: u64 = 6;
+const OPERATOR: &str = "by the operator";
+
+fn hold(miner: &str, is_held: bool) -> Body {
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        is_held,
+        reason: OPERATOR.into(),
+    })
+}
+
+struct Pool {
+    world: Arc<World>,
+    random: Arc<Mutex<Random>>,
+    clusters: Vec<Arc<NodeCluster>>,
+    drivers: Vec<Node<PayoutDriver>>,
+    settlers: Vec<Node<BlockSettler>>,
+    /// Every block that was recorded.
+    found: Vec<Hash>,
+    killed: usize,
+    /// The operator's actions that took effect.
+    operated: usize,
+    /// Payouts that the operator abandoned.
+    abandoned: Vec<u64>,
+    /// The operator's debits since the first of those. They can take a returned balance that the
+    /// abandoned payout then pays after all, which leaves a debt.
+    debited: BTreeMap<String, u64>,
+}
+
+/// What a moment of the schedule does to the world; true when the process ends.
+fn disturb(world: &World, random: &mut Random) -> bool {
+    match random.below(1000) {
+        0..15 => world.mine(1 + random.below(3)),
+        15..19 => {
+            let depth = 1 + random.below(20);
+            let keeps = random.chance(500);
+            world.chain.lock().reorder(depth, keeps);
+        }
+        19..26 => {
+            let leader_id = Some(1 + random.below(2));
+            let old = world.ledger.leadership();
+            let term = old.term + 1;
+            world.ledger.set_leadership(Leadership {
+                term,
+                leader_id,
+                ..old
+            });
+        }
+        26..32 => world.chain.lock().mempool.clear(),
+        32..36 => world.chain.lock().try_later = 3,
+        36..40 | 85..95 => {
+            let salt = world.wallet.lock().salt;
+            world.chain.lock().refused_salts.insert(salt);
+        }
+        40..44 => {
+            let refused = miner(1 + random.below(MINERS));
+            let mut wallet = world.wallet.lock();
+            if !wallet.refuses.remove(&refused) {
+                wallet.refuses.insert(refused);
+            }
+        }
+        44..47 => {
+            let mut chain = world.chain.lock();
+            chain.view_limit = None;
+            let top = chain.top();
+            chain.peers_top = Some(top);
+            chain.view_limit = Some(top.saturating_sub(random.below(30)));
+        }
+        47..60 => {
+            let mut chain = world.chain.lock();
+            chain.view_limit = None;
+            chain.peers_top = None;
+        }
+        60..75 => {
+            let faults = [
+                Fault::NotAccepted,
+                Fault::UnknownApplied,
+                Fault::UnknownLost,
+            ];
+            let fault = faults[random.below(3) as usize];
+            world.ledger.fail_next(1, fault);
+        }
+        75..85 => return true,
+        95..99 => {
+            let extra_fee = random.below(120);
+            world.wallet.lock().extra_fee = extra_fee;
+            world.chain.lock().fee_min = 110 + extra_fee;
+        }
+        _ => {}
+    }
+    false
+}
+
+impl Pool {
+    fn new(seed: u64) -> Self {
+        let mut world = World::new();
+        world.config.payee_quarantine = std::time::Duration::ZERO;
+        let world = Arc::new(world);
+        let random = Arc::new(Mutex::new(Random::new(seed)));
+        let mut pool = Self {
+            clusters: Vec::new(),
+            drivers: Vec::new(),
+            settlers: Vec::new(),
+            found: Vec::new(),
+            killed: 0,
+            operated: 0,
+            abandoned: Vec::new(),
+            debited: BTreeMap::new(),
+            world,
+            random,
+        };
+        for node_id in 1..=2 {
+            let cluster = NodeCluster::new(pool.world.ledger.clone(), node_id, true);
+            pool.clusters.push(cluster);
+            pool.drivers.push(pool.driver(node_id as usize - 1));
+            pool.settlers.push(pool.settler(node_id as usize - 1));
+        }
+        let (world, random) = (pool.world.clone(), pool.random.clone());
+        let weak = Arc::downgrade(&world);
+        world.set_fates(move |_| {
+            let Some(world) = weak.upgrade() else {
+                return Fate::Works;
+            };
+            let mut random = random.lock();
+            if disturb(&world, &mut random) {
+                drop(random);
+                kill();
+            }
+            match random.below(1000) {
+                0..40 => Fate::Fails,
+                40..80 => Fate::AnswerLost,
+                _ => Fate::Works,
+            }
+        });
+        pool
+    }
+
+    fn hook(&self) -> StepHook {
+        let (world, random) = (Arc::downgrade(&self.world), self.random.clone());
+        Arc::new(move |_| {
+            let Some(world) = world.upgrade() else { return };
+            if disturb(&world, &mut random.lock()) {
+                kill();
+            }
+        })
+    }
+
+    fn driver(&self, node: usize) -> Node<PayoutDriver> {
+        self.world
+            .driver_on(self.clusters[node].clone(), Some(self.hook()))
+    }
+
+    fn settler(&self, node: usize) -> Node<BlockSettler> {
+        self.world
+            .settler_on(self.clusters[node].clone(), Some(self.hook()))
+    }
+
+    fn chance(&self, per_mille: u64) -> bool {
+        self.random.lock().chance(per_mille)
+    }
+
+    fn below(&self, bound: u64) -> u64 {
+        self.random.lock().below(bound)
+    }
+
+    /// The operator pauses, resumes, releases, abandons by force, holds or moves money, whatever the
+    /// state of the open payout.
+    fn operate(&mut self) {
+        self.world.ledger.heal();
+        let payout_id = self.world.open().map_or(0, |open| open.id);
+        let (reason, miner) = (OPERATOR.to_owned(), miner(1 + self.below(MINERS)));
+        let pause = |paused| {
+            Body::PausePayouts(PausePayouts {
+                paused,
+                reason: reason.clone(),
+                ..PausePayouts::default()
+            })
+        };
+        let adjust = |from: Account, to: Account| {
+            Body::MoveFunds(MoveFunds {
+                from: from.into(),
+                to: to.into(),
+                miner: miner.clone(),
+                amount_atomic: 1 + self.below(1_000),
+                reason: reason.clone(),
+                allows_debt: false,
+            })
+        };
+        let abandon = Body::AbandonPayout(AbandonPayout {
+            payout_id,
+            reason: reason.clone(),
+            keeps_nonce: true,
+        });
+        let actions = match self.below(10) {
+            0 => vec![pause(true)],
+            1..=3 => vec![pause(false)],
+            4 => vec![Body::ReleasePayout(ReleasePayout {
+                is_manual: false,
+                payout_id,
+                reason: reason.clone(),
+                term: self.world.ledger.leadership().term,
+            })],
+            5 | 6 => vec![pause(true), abandon.clone(), pause(false)],
+            7 => vec![hold(&miner, self.chance(400))],
+            8 => vec![adjust(Account::Mature, Account::FeesPplns)],
+            _ => vec![adjust(Account::FeesPplns, Account::Mature)],
+        };
+        for action in actions {
+            let is_abandon = action == abandon;
+            let debit = match &action {
+                Body::MoveFunds(moved) if moved.from() == Account::Mature => moved.amount_atomic,
+                _ => 0,
+            };
+            let is_done = self.world.propose(action) == Outcome::Done;
+            if is_done && !self.abandoned.is_empty() {
+                *self.debited.entry(miner.clone()).or_default() += debit;
+            }
+            self.operated += usize::from(is_done);
+            self.abandoned
+                .extend((is_done && is_abandon).then_some(payout_id));
+        }
+    }
+
+    /// One of the nodes does something, or the pool finds a block.
+    async fn advance(&mut self) {
+        self.world.clock.advance(50);
+        if self.chance(60) {
+            let reward = 80_000 + self.below(400_000);
+            let (hash, height) = self.world.chain.lock().mine_for_pool(reward);
+            let finder = miner(1 + self.below(MINERS));
+            // Recorded by whoever found it, whatever else goes wrong.
+            self.world.ledger.heal();
+            self.world.record(hash, height, &finder);
+            self.found.push(hash);
+        }
+        if self.chance(40) {
+            self.operate();
+        }
+        if self.chance(300) {
+            self.world.mine(1);
+        }
+        let node = self.below(2) as usize;
+        if self.chance(700) {
+            self.clusters[node].learn();
+        }
+        if self.chance(300) {
+            if survive(self.settlers[node].step()).await.is_none() {
+                self.killed += 1;
+                self.settlers[node] = self.settler(node);
+            }
+        } else if survive(self.drivers[node].step()).await.is_none() {
+            self.killed += 1;
+            self.drivers[node] = self.driver(node);
+        }
+    }
+
+    /// The faults stop; one node leads from now on.
+    fn heal(&self) {
+        self.world.set_fates(|_| Fate::Works);
+        *self.random.lock() = Random::new(0);
+        self.world.ledger.heal();
+        {
+            let mut chain = self.world.chain.lock();
+            chain.view_limit = None;
+            chain.peers_top = None;
+            chain.try_later = 0;
+            chain.fee_min = 0;
+            chain.refused_salts.clear();
+        }
+        self.world.wallet.lock().refuses.clear();
+        self.world.wallet.lock().extra_fee = 0;
+        self.world.pause(false);
+        for number in 1..=MINERS {
+            self.world.propose(hold(&miner(number), false));
+        }
+        let old = self.world.ledger.leadership();
+        let term = old.term + 1;
+        self.world.ledger.set_leadership(Leadership {
+            node_id: 1,
+            term,
+            leader_id: Some(1),
+        });
+        self.clusters[0].learn();
+    }
+
+    async fn finish(&mut self) {
+        self.heal();
+        let mut settler = self.world.settler();
+        let mut driver = self.world.driver();
+        let mut last = None;
+        for _ in 0..2_000 {
+            let blocks = settler.step().await;
+            let payouts = driver.step().await;
+            let is_maturing = !self.world.view(|view| view.blocks_maturing()).is_empty();
+            // An abandoned payout may still execute, or wait to be charged.
+            let is_final = {
+                let chain = self.world.chain.lock();
+                chain.mempool.is_empty() && chain.nonce() == chain.stable_nonce()
+            };
+            if !is_maturing && is_final && !payouts.acted() && self.world.is_all_paid() {
+                return;
+            }
+            // While an abandoned payout's transaction is pending, every step is a resend.
+            let is_resent = matches!(payouts, PayoutStep::Sent { .. });
+            if !blocks.acted() && (is_resent || !payouts.acted()) {
+                self.world.mine(1);
+                self.world.clock.advance(200);
+            }
+            last = Some((blocks, payouts));
+        }
+        panic!(
+            "not everything comes to its end: {last:?}, {:?}",
+            driver.alarms()
+        );
+    }
+
+    /// Every block ended as the chain says.
+    fn check_blocks(&self) {
+        let chain = self.world.chain.lock();
+        for hash in &self.found {
+            let on_chain = chain.blocks.iter().find(|block| block.hash == *hash);
+            match (self.world.block(*hash).status, on_chain) {
+                (BlockStatus::Settled { amount_atomic, .. }, Some(block)) => {
+                    assert_eq!(amount_atomic, block.reward + block.fees);
+                }
+                (BlockStatus::Orphaned { .. }, None) => {}
+                (status, on_chain) => panic!("{hash}: {status:?}, but the chain: {on_chain:?}"),
+            }
+        }
+    }
+}
+
+/// What schedules brought about, to see that they bring about enough.
+#[derive(Debug, Default)]
+struct Tally {
+    confirmed: usize,
+    released: usize,
+    further_variants: usize,
+    sendings: usize,
+    killed: usize,
+    terms: u64,
+    orphaned: u64,
+    operated: usize,
+    /// Abandoned, and executed after all.
+    confirmed_late: usize,
+}
+
+async fn run(seed: u64, tally: &mut Tally) {
+    let mut pool = Pool::new(seed);
+    for _ in 0..STEPS {
+        pool.advance().await;
+        let paused = pool.world.view(|view| view.payouts_paused());
+        assert!(
+            paused.is_none_or(|reason| reason == OPERATOR),
+            "nobody else spent anything"
+        );
+    }
+    pool.finish().await;
+    let debited = |address: &str| pool.debited.get(address).copied().unwrap_or(0);
+    pool.world.check_books_with_debts(debited);
+    pool.check_blocks();
+    let payouts = pool.world.payouts();
+    let confirmed = pool.world.confirmed();
+    tally.confirmed += confirmed.len();
+    tally.released += payouts.len() - confirmed.len();
+    tally.further_variants += confirmed
+        .iter()
+        .map(|p| p.variants.len() - 1)
+        .sum::<usize>();
+    tally.sendings += pool.world.chain.lock().submitted.len();
+    tally.killed += pool.killed;
+    tally.operated += pool.operated;
+    let late = confirmed
+        .iter()
+        .filter(|each| pool.abandoned.contains(&each.id));
+    tally.confirmed_late += late.count();
+    tally.terms += pool.world.ledger.leadership().term;
+    tally.orphaned += pool.world.view(|view| view.totals()).blocks_orphaned;
+}
+
+#[tokio::test]
+async fn random_schedules_pay_everything_once() {
+    let mut tally = Tally::default();
+    for seed in 0..SEEDS {
+        let outcome = AssertUnwindSafe(run(seed, &mut tally)).catch_unwind().await;
+        if let Err(panic) = outcome {
+            eprintln!("failed with seed {seed}");
+            resume_unwind(panic);
+        }
+    }
+    println!("{tally:?}");
+    // Schedules under which little happens would prove little.
+    assert!(
+        tally.confirmed > 500 && tally.further_variants > 50,
+        "{tally:?}"
+    );
+    assert!(tally.released > 20 && tally.orphaned > 100, "{tally:?}");
+    assert!(
+        tally.operated > 1_000 && tally.confirmed_late > 50,
+        "{tally:?}"
+    );
+}

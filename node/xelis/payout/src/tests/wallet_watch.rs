@@ -1,0 +1,66 @@
+//! The wallet is checked from the start, on every node.
+
+use raftpool_chain::{Network, WalletClient};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::Leadership;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpListener;
+
+use crate::XelisPayouts;
+use crate::tests::world::World;
+use raftpool_payout::AlarmKind;
+use raftpool_payout::PayoutParts;
+use raftpool_payout::PayoutService;
+
+/// An endpoint that knows nobody.
+async fn refusing_wallet() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let mut request = [0; 4_096];
+            let _ = stream.read(&mut request).await;
+            let refusal =
+                b"HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";
+            let _ = stream.write_all(refusal).await;
+        }
+    });
+    url
+}
+
+#[tokio::test]
+async fn a_wallet_that_refuses_is_an_alarm_from_the_start_and_on_every_node() {
+    let world = World::new();
+    let leadership = world.ledger.leadership();
+    world.ledger.set_leadership(Leadership {
+        leader_id: Some(2),
+        ..leadership
+    });
+    let url = refusing_wallet().await;
+    let timeout = std::time::Duration::from_secs(5);
+    let client = WalletClient::new(&url, "pool", " secret", Network::Mainnet, timeout);
+    let coin = XelisPayouts {
+        wallet: Some(std::sync::Arc::new(client.unwrap())),
+        ..world.coin()
+    };
+    let parts = PayoutParts {
+        coin: coin.into_coin(),
+        ..world.parts(world.ledger.clone(), None)
+    };
+    let service = PayoutService::start(world.config.clone(), parts).unwrap();
+    let deadline = tokio::time::Instant::now() + timeout;
+    let alarm = loop {
+        if let Some(alarm) = service.status().alarms.pop() {
+            break alarm;
+        }
+        assert!(tokio::time::Instant::now() < deadline, "no alarm");
+        tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+    };
+    assert_eq!(alarm.kind, AlarmKind::WalletUnusable);
+    assert!(
+        alarm.detail.contains("wallet.password_file"),
+        "{}",
+        alarm.detail
+    );
+    service.shutdown().await;
+}

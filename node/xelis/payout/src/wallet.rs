@@ -1,0 +1,182 @@
+//! A XELIS wallet, as the payout service uses it. What it builds is checked against the payout.
+
+use std::sync::Arc;
+
+use raftpool_chain::{Address, BoxFuture, BuiltTransaction, Network, Transfer};
+use raftpool_coin::payout::{
+    Input, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind, WalletSpend,
+};
+use raftpool_ledger::coin::CoinParams;
+use raftpool_ledger::view::Payout;
+
+use crate::errors::wallet_error;
+
+pub(crate) struct XelisWallet {
+    pub(crate) wallet: Arc<dyn raftpool_chain::Wallet>,
+    pub(crate) pool_address: Address,
+    pub(crate) network: Network,
+}
+
+impl XelisWallet {
+    fn transfer(&self, address: &str, amount_atomic: u64) -> Result<Transfer, WalletError> {
+        let destination =
+            Address::parse_payee(address, self.network).map_err(|error| WalletError {
+                kind: WalletErrorKind::Payee,
+                message: format!("{address}: {error}"),
+            })?;
+        Ok(Transfer {
+            destination,
+            amount_atomic,
+        })
+    }
+}
+
+impl Wallet for XelisWallet {
+    fn name(&self) -> String {
+        self.wallet.name()
+    }
+
+    fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
+        Box::pin(async move { self.wallet.address().await.map_err(wallet_error) })
+    }
+
+    fn is_online(&self) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async move { self.wallet.is_online().await.map_err(wallet_error) })
+    }
+
+    fn reconnect(&self) -> BoxFuture<'_, Result<(), WalletError>> {
+        Box::pin(async move { self.wallet.reconnect().await.map_err(wallet_error) })
+    }
+
+    fn topoheight(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
+        Box::pin(async move { self.wallet.topoheight().await.map_err(wallet_error) })
+    }
+
+    fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
+        Box::pin(async move { self.wallet.balance_atomic().await.map_err(wallet_error) })
+    }
+
+    fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
+        Box::pin(async move {
+            self.wallet
+                .clear_transaction_cache()
+                .await
+                .map_err(wallet_error)
+        })
+    }
+
+    fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {
+        Box::pin(async move {
+            let spends = self.wallet.spends(from).await.map_err(wallet_error)?;
+            Ok(spends.into_iter().map(convert).collect())
+        })
+    }
+
+    fn estimate_fee_atomic<'a>(
+        &'a self,
+        transfers: &'a [(String, u64)],
+        _inputs: &'a [Input],
+    ) -> BoxFuture<'a, Result<u64, WalletError>> {
+        Box::pin(async move {
+            let transfers = transfers
+                .iter()
+                .map(|(to, amount)| self.transfer(to, *amount));
+            let transfers = transfers.collect::<Result<Vec<_>, _>>()?;
+            self.wallet
+                .estimate_fee_atomic(&transfers)
+                .await
+                .map_err(wallet_error)
+        })
+    }
+
+    fn build<'a>(
+        &'a self,
+        payout: &'a Payout,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
+        Box::pin(async move {
+            let transfers = payout
+                .payees
+                .iter()
+                .map(|it| self.transfer(&it.address, it.transfer_atomic));
+            let transfers = transfers.collect::<Result<Vec<_>, _>>()?;
+            let built = self
+                .wallet
+                .build(&transfers, payout.nonce, fee_atomic)
+                .await;
+            let built = built.map_err(wallet_error)?;
+            check(&built, payout, fee_atomic, self.pool_address.as_str())
+                .map_err(WalletError::other)?;
+            Ok(SignedTransaction {
+                tx_hash: built.hash.0,
+                bytes: built.bytes,
+                fee_atomic: built.fee_atomic,
+                reference_topoheight: built.reference_topoheight,
+                inputs: Vec::new(),
+                coin_data: Vec::new(),
+            })
+        })
+    }
+}
+
+fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
+    let amounts = spend.transfers.iter().map(|to| to.amount_atomic);
+    let amount_atomic = amounts.fold(0, u64::saturating_add);
+    let transfers = spend.transfers.into_iter().map(|to| SpentTo {
+        address: to.address,
+        data: to.data.map(|data| data.to_string()),
+        amount_atomic: to.amount_atomic,
+    });
+    WalletSpend {
+        hash: spend.hash.0,
+        nonce: spend.nonce,
+        inputs: Vec::new(),
+        topoheight: spend.topoheight,
+        amount_atomic,
+        fee_atomic: spend.fee_atomic,
+        transfers: transfers.collect(),
+        other_use: spend.other_use,
+    }
+}
+
+/// Everything the wallet built must be what the row says; it is looked at before it is stored,
+/// and what is stored is all that is ever sent.
+fn check(
+    built: &BuiltTransaction,
+    payout: &Payout,
+    fee_atomic: u64,
+    pool_address: &str,
+) -> Result<(), String> {
+    if blake3::hash(&built.bytes).as_bytes() != &built.hash.0 {
+        return Err(format!("the built bytes do not hash to {}", built.hash));
+    }
+    if built.source != pool_address {
+        return Err(format!("the built transaction pays from {}", built.source));
+    }
+    if built.nonce != payout.nonce {
+        return Err(format!(
+            "built with nonce {} instead of {}",
+            built.nonce, payout.nonce
+        ));
+    }
+    let mut wanted: Vec<(String, u64)> = payout
+        .payees
+        .iter()
+        .map(|p| (p.address.clone(), p.transfer_atomic))
+        .collect();
+    let mut found = built.transfers.clone();
+    wanted.sort();
+    found.sort();
+    if wanted != found {
+        return Err("the built transaction has different payees or amounts".into());
+    }
+    if built.fee_atomic != fee_atomic {
+        let found = built.fee_atomic;
+        return Err(format!(
+            "the fee is {}, expected {}",
+            CoinParams::DEFAULT.currency.amount(found),
+            CoinParams::DEFAULT.currency.amount(fee_atomic)
+        ));
+    }
+    Ok(())
+}

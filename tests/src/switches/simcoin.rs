@@ -1,0 +1,44 @@
+//! A second coin for tests: the XELIS implementation on another simulated network, with another unit and
+//! other limits.
+
+use raftpool_ledger::coin::{Coin, CoinId, CoinParams, Currency};
+
+/// The coin's name in URLs and in `[coins.NAME]`.
+pub const SIMCOIN: &str = "simcoin";
+
+/// The timing is here and not in the tests' files, because nodes without the section use it too.
+const DEFAULTS: &str = r#"
+[daemon]
+timeout_ms = 2000
+template_poll_ms = 200
+[stratum]
+listen = ["127.0.0.1:0"]
+minimum_difficulty = 1
+verifier_threads = 1
+[payout]
+step_interval_ms = 100
+resend_interval_ms = 500
+retry_interval_ms = 300
+observation_interval_ms = 200
+[settings]
+payout_threshold_atomic = 1000000
+payout_interval_ms = 200
+payout_payees_max = 16
+"#;
+
+/// Makes this process support the coin.
+pub fn register_simcoin() {
+    let coin = Coin {
+        name: SIMCOIN.into(),
+        display_name: "Simcoin".into(),
+        params: CoinParams {
+            id: CoinId::new(200),
+            currency: Currency::new("SIM", 12).expect("a valid symbol"),
+            supply_max_atomic: 1 << 62,
+            payees_max: 16,
+            network_blocks_kept: 720,
+            ..CoinParams::DEFAULT
+        },
+    };
+    raftpool::coins::register_simulated(coin, DEFAULTS);
+}

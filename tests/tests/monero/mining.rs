@@ -1,0 +1,180 @@
+//! Shares over plain TCP and TLS, a killed hasher, and one block.
+
+use std::net::SocketAddr;
+use std::process::Command;
+use std::sync::Arc;
+
+use anyhow::{Context, Result, bail, ensure};
+use prometheus::Registry;
+use raftpool_monero_mining::Hasher;
+use raftpool_monero_mining::miner::{Miner, MinerError};
+use raftpool_randomx::{HasherPool, Launcher, Mode, Settings};
+use raftpool_tests::command::holds;
+use raftpool_tests::processes::{DEADLINE, MINERS, executable};
+use raftpool_tests::{tls, wait};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::Value;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::timeout;
+
+use super::world::{SHARE_DIFFICULTY, World};
+
+/// No share of the test is a block at this difficulty.
+const UNREACHABLE_DIFFICULTY: u64 = 1_000_000_000;
+
+/// Adds the coin, and mines shares and then exactly one block, which it returns. The network ends at
+/// difficulty 1.
+pub async fn mine(world: &mut World) -> Result<Value> {
+    let hasher = start_hasher()?;
+    world.step("add the coin");
+    let restarted = world.daemon.restart_with_difficulty(UNREACHABLE_DIFFICULTY);
+    restarted.await?;
+    world.add_coin().await?;
+    let stratum = world.first.stratum().context("node 1 has no listener")?;
+    world.step("mine shares");
+    wait_for_job(world, UNREACHABLE_DIFFICULTY).await?;
+    mine_share(world, stratum, "plain", &hasher).await?;
+    mine_share(world, tls_tunnel(world, stratum).await?, "tls", &hasher).await?;
+    let guessed = guess(world, stratum).await?;
+    match Miner::connect(stratum, MINERS[0], None).await {
+        Err(MinerError::Rejected(message)) => holds(&message, "XELIS")?,
+        Err(error) => bail!("a XELIS address got no explanation: {error}"),
+        Ok(_) => bail!("a XELIS address was accepted"),
+    }
+
+    world.step("kill the hasher");
+    kill_hasher(world).await?;
+    mine_share(world, stratum, "later", &hasher).await?;
+
+    world.step("find a block");
+    let restarted = world.daemon.restart_with_difficulty(SHARE_DIFFICULTY);
+    restarted.await?;
+    // A new tip makes the node replace its job at once.
+    world.generate(1).await?;
+    let height = wait_for_job(world, SHARE_DIFFICULTY).await?;
+    mine_share(world, stratum, "finder", &hasher).await?;
+    world.daemon.wait_for_height(height).await?;
+    let tip = world.daemon.client().tip().await?;
+    let is_recorded = |list: &Value| list["items"][0]["hash"] == tip.hash.to_string();
+    let list = world.until("the ledger has the block", "/api/v1/blocks", is_recorded);
+    let block = list.await?["items"][0].clone();
+    let is_credited = |pool: &Value| pool["totals"]["shares"] == 4 + guessed;
+    let what = "exactly the accepted shares are credited";
+    world.until(what, "/api/v1/pool", is_credited).await?;
+    world.daemon.restart_with_difficulty(1).await?;
+    Ok(block)
+}
+
+/// The miners' own RandomX.
+fn start_hasher() -> Result<Arc<dyn Hasher>> {
+    let mut command = Command::new(executable()?);
+    command.arg("hasher");
+    let launcher = Launcher {
+        socket: None,
+        command,
+    };
+    let settings = Settings {
+        mode: Mode::Light,
+        threads: 1,
+        timeout: DEADLINE,
+    };
+    let pool = HasherPool::start(launcher, settings, &Registry::new())?;
+    Ok(Arc::new(pool))
+}
+
+/// Waits for a job on the daemon's tip, and returns its height.
+async fn wait_for_job(world: &World, difficulty: u64) -> Result<u64> {
+    let height = world.daemon.client().tip().await?.height + 1;
+    let what = format!("node 1 has a job for height {height} at difficulty {difficulty}");
+    let is_current = |pool: &Value| {
+        let template = &pool["node"]["template"];
+        template["height"] == height && template["network_difficulty"] == difficulty.to_string()
+    };
+    world.until(&what, "/api/v1/pool", is_current).await?;
+    Ok(height)
+}
+
+/// Logs in as a worker of the payee, and has one share accepted.
+async fn mine_share(
+    world: &World,
+    pool: SocketAddr,
+    worker: &str,
+    hasher: &Arc<dyn Hasher>,
+) -> Result<()> {
+    let login = format!("{}.{worker}", world.payee.address());
+    let mining = async {
+        let mut miner = Miner::connect(pool, &login, Some(hasher.clone())).await?;
+        miner.mine_share().await
+    };
+    let mined = timeout(DEADLINE, mining).await;
+    let mined = mined.with_context(|| format!("worker {worker} found no share in time"))?;
+    mined.with_context(|| format!("the share of worker {worker}"))
+}
+
+/// Submits nonces without hashing until the node rejects one, which shows that it hashes them. Returns
+/// how many met the target by luck.
+async fn guess(world: &World, pool: SocketAddr) -> Result<u64> {
+    let login = format!("{}.guess", world.payee.address());
+    let mut miner = Miner::connect(pool, &login, None).await?;
+    for accepted in 0..20 {
+        let result = timeout(DEADLINE, miner.mine_share()).await;
+        match result.context("a guessed share got no response")? {
+            Ok(()) => {}
+            Err(MinerError::Rejected(message)) => {
+                holds(&message.to_lowercase(), "difficulty")?;
+                return Ok(accepted);
+            }
+            Err(error) => bail!("a guessed share: {error}"),
+        }
+    }
+    bail!("20 guessed shares were accepted")
+}
+
+/// An address whose first connection is forwarded to the pool over TLS.
+async fn tls_tunnel(world: &World, pool: SocketAddr) -> Result<SocketAddr> {
+    let mut node = tls::handshake(TcpStream::connect(pool).await?, world.pool.root()).await?;
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let address = listener.local_addr()?;
+    tokio::spawn(async move {
+        if let Ok((mut miner, _)) = listener.accept().await {
+            // The miner reports a broken connection.
+            let _ = tokio::io::copy_bidirectional(&mut miner, &mut node).await;
+        }
+    });
+    Ok(address)
+}
+
+/// Kills the child process of node 1, and waits for its successor.
+async fn kill_hasher(world: &World) -> Result<()> {
+    let member = world.pool.member(1)?;
+    let node = member.process.id().await.context("node 1 is down")?;
+    let children = children_of(node)?;
+    ensure!(children.len() == 1, "node 1 has the children {children:?}");
+    let hasher = Pid::from_raw(children[0]).context("process 0")?;
+    kill_process(hasher, Signal::KILL)?;
+    wait::until("node 1 restarts its hasher", DEADLINE, || async {
+        let restarts = world.first.metric("raftpool_hasher_restarts_total").await?;
+        let seeds = world.first.metric("raftpool_hasher_seeds_ready").await?;
+        ensure!(
+            restarts > 0.0 && seeds > 0.0,
+            "{restarts} restarts, {seeds} seeds"
+        );
+        // Logins are rejected if the restart took so long that jobs stopped.
+        let pool = world.first.api("/api/v1/pool").await?;
+        ensure!(pool["node"]["template"].is_object(), "no job: {pool}");
+        Ok(Some(()))
+    })
+    .await
+}
+
+fn children_of(parent: u32) -> Result<Vec<i32>> {
+    let (mut children, line) = (Vec::new(), format!("\nPPid:\t{parent}\n"));
+    for entry in std::fs::read_dir("/proc")? {
+        let entry = entry?;
+        let status = std::fs::read_to_string(entry.path().join("status"));
+        if status.is_ok_and(|status| status.contains(&line)) {
+            children.extend(entry.file_name().to_string_lossy().parse::<i32>().ok());
+        }
+    }
+    Ok(children)
+}
