@@ -7,7 +7,7 @@ export ROCKSDB_LIB_DIR ?= $(RAFTPOOL_CACHE)/rocksdb-$(shell ops/setup/rocksdb-ve
 export ROCKSDB_STATIC ?= 1
 export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-tools check test browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools check test browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -41,6 +41,10 @@ demo-kill: ## kill a node of the running demo: make demo-kill NODE=1
 check-tools: setup
 	@ops/setup/check-tools.sh
 
+# One invocation, so that the tests of small crates compile while the binary waits for the large ones.
+test-programs: setup dashboard
+	cargo build --locked --workspace --bin raftpool --tests
+
 test-tools: check-tools ## install the test dependencies and build the binaries of earlier releases
 	@ops/setup/test-tools.sh
 	@ops/setup/dashboard.sh --browser
@@ -49,7 +53,7 @@ test-tools: check-tools ## install the test dependencies and build the binaries 
 check: lint ## run the lints and the fast tests
 	cargo nextest run --locked --workspace --profile check --lib --test it --test notify --test schema --test secrets
 
-test: lint build test-tools ## run the lints and all tests
+test: lint test-programs test-tools ## run the lints and all tests
 	cd dashboard && npm run --silent test
 	cargo nextest run --locked --workspace
 	cargo test --locked --workspace --doc
@@ -92,6 +96,7 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	cargo bench --locked --workspace --bench users
 	cargo bench --locked --workspace --bench accounts
 	cargo bench --locked --workspace --bench credits
+	cargo bench --locked --workspace --bench archive
 	cargo bench --locked --workspace --bench attack
 	cargo bench --locked --workspace --bench vardiff
 	cargo bench --locked --workspace --bench pool

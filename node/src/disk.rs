@@ -1,9 +1,13 @@
 //! Free space on the disk of the data directory, and when it is too little.
 
+mod forecast;
+
 use std::io;
 use std::path::Path;
 
 use rustix::fs::statvfs;
+
+pub(crate) use forecast::{Usage, forecast_text};
 
 const LOW_BYTES: u64 = 2 << 30;
 const FULL_BYTES: u64 = 256 << 20;

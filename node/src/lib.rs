@@ -12,6 +12,7 @@ mod output;
 mod admin_client;
 mod amount;
 mod arguments;
+mod backup;
 mod clock;
 mod coin_option;
 pub mod coins;
@@ -27,9 +28,11 @@ pub mod node;
 mod owner;
 mod pool_coin;
 pub mod process;
+mod progress;
 mod recovery;
 mod stop;
 pub mod system;
+mod verifier;
 mod words;
 
 /// The commit that this binary was built from, when the build knew it.

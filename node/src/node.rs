@@ -6,11 +6,13 @@
 //! member of a cluster whose settings it knows. Each coin starts on its own (`launch.rs`).
 
 mod accounts;
+mod archive;
 mod background;
 mod backups;
 mod bans;
 mod cluster_admin;
 mod coin;
+mod disk_watch;
 mod drain;
 mod endpoints;
 mod epoch;
@@ -132,10 +134,12 @@ impl Node {
         let drainer = Drainer::new(raft.clone(), control.clone(), mark.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
         let (backups, backup_clock) = Backups::start(&raft, &config, &registry)?;
+        let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.seen)?;
         let parts = AdminParts {
             backups,
+            verifier,
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
-            cluster: raft.clone(),
+            cluster: archived.clone(),
             clock: Arc::new(SystemClock),
             drain: drain.clone(),
             coins: admin_parts(&control),
@@ -148,7 +152,7 @@ impl Node {
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
         let parts = ApiParts {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
-            cluster: raft.clone(),
+            cluster: archived,
             clock: Arc::new(SystemClock),
             coins: api_parts(&control, live),
             site: site::files(),

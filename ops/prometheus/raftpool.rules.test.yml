@@ -601,6 +601,8 @@ tests:
     input_series:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateExpired"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ClockWrong"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ArchiveIncomplete"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ArchiveStalled"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskLow"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskFull"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CommandRejected"}', values: '1x400' }
@@ -609,6 +611,11 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceUnavailable"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-2:9100",alert="DiskLow"}', values: '0x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-1:9100"}', values: '86400x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-2:9100"}', values: '0x400' }
+      - { series: 'raftpool_backup_disk_until_full_seconds{instance="node-2:9100"}', values: '86400x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-3:9100"}', values: '9000000x400' }
+      - { series: 'raftpool_backup_disk_until_full_seconds{instance="node-3:9100"}', values: '0x400' }
     alert_rule_test:
       - alertname: PriceUnavailable
         eval_time: 11m
@@ -631,6 +638,20 @@ tests:
             exp_annotations:
               summary: 'the clock of node-1:9100 disagrees with the chain, its peers or the ledger'
               runbook: ops/runbooks/ClockWrong.md
+      - alertname: ArchiveIncomplete
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'archive files are missing or damaged according to node-1:9100'
+              runbook: ops/runbooks/ArchiveIncomplete.md
+      - alertname: ArchiveStalled
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 cannot archive old history'
+              runbook: ops/runbooks/ArchiveStalled.md
       - alertname: DiskLow
         eval_time: 11m
         exp_alerts:
@@ -638,6 +659,17 @@ tests:
             exp_annotations:
               summary: 'the disk of node-1:9100 is low on space'
               runbook: ops/runbooks/DiskLow.md
+      - alertname: DiskFillingUp
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'a disk of node-1:9100 will be full within 14 days'
+              runbook: ops/runbooks/DiskFillingUp.md
+          - exp_labels: { instance: 'node-2:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'a disk of node-2:9100 will be full within 14 days'
+              runbook: ops/runbooks/DiskFillingUp.md
       - alertname: DiskFull
         eval_time: 11m
         exp_alerts:
@@ -829,7 +861,10 @@ tests:
       - { alertname: CertificateFaulty, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateExpired, eval_time: 2h, exp_alerts: [] }
       - { alertname: ClockWrong, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ArchiveIncomplete, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ArchiveStalled, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskLow, eval_time: 2h, exp_alerts: [] }
+      - { alertname: DiskFillingUp, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFull, eval_time: 2h, exp_alerts: [] }
       - { alertname: CommandRejected, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoBackup, eval_time: 2h, exp_alerts: [] }

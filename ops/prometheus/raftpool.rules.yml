@@ -273,6 +273,20 @@ groups:
         annotations:
           summary: 'the price feed has no current price'
           runbook: ops/runbooks/PriceUnavailable.md
+      - alert: ArchiveIncomplete
+        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveIncomplete"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'archive files are missing or damaged according to {{ $labels.instance }}'
+          runbook: ops/runbooks/ArchiveIncomplete.md
+      - alert: ArchiveStalled
+        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveStalled"}) > 0'
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} cannot archive old history'
+          runbook: ops/runbooks/ArchiveStalled.md
       - alert: DiskLow
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskLow"}) > 0'
         for: 10m
@@ -280,6 +294,13 @@ groups:
         annotations:
           summary: 'the disk of {{ $labels.instance }} is low on space'
           runbook: ops/runbooks/DiskLow.md
+      - alert: DiskFillingUp
+        expr: '(raftpool_disk_until_full_seconds > 0 < 14 * 86400) or (raftpool_backup_disk_until_full_seconds > 0 < 14 * 86400)'
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a disk of {{ $labels.instance }} will be full within 14 days'
+          runbook: ops/runbooks/DiskFillingUp.md
       - alert: DiskFull
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskFull"}) > 0'
         for: 1m

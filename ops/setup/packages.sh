@@ -11,14 +11,15 @@ PATH=$PATH:$tools/bin
 
 # Installs a program that Debian lacks into $tools/bin, unless it is on the path: from conda-forge where
 # there is micromamba, and a cargo plugin otherwise from its sources. Fails when neither is possible.
+# The third argument is the name of the package, where it differs from that of the program.
 install_tool() {
-  local name=$1 version=$2
+  local name=$1 version=$2 package=${3:-$1}
   ! command -v "$name" >/dev/null || return 0
   mkdir -p "$tools/bin"
   if command -v micromamba >/dev/null; then
     say "installing $name $version from conda-forge"
     rm -rf "${tools:?}/$name"
-    micromamba create --quiet --yes --prefix "$tools/$name" --override-channels --channel conda-forge "$name=$version" &&
+    micromamba create --quiet --yes --prefix "$tools/$name" --override-channels --channel conda-forge "$package=$version" &&
       ln -sf "$tools/$name/bin/$name" "$tools/bin/$name"
   elif [[ $name == cargo-* ]]; then
     say "building $name $version (first run only; takes several minutes)"

@@ -39,6 +39,10 @@ PATH=$PATH:/usr/sbin command -v named-checkzone >/dev/null || missing+=(bind9-ut
 [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
 
 install_tool actionlint 1.7.12 || skip "the workflows: install actionlint, or micromamba"
+# An S3-compatible server; the rclone of Debian 12 is too old to be one.
+install_tool rclone 1.73.3 || skip "S3 storage: install rclone 1.65 or newer, or micromamba"
+# Runs the documented queries over the archive.
+install_tool duckdb 1.5.1 duckdb-cli || skip "the archive's queries: install duckdb, or micromamba"
 docker compose version >/dev/null 2>&1 || install_tool docker-compose 5.5.1 ||
   skip "the Compose file: install Docker Compose, or micromamba"
 

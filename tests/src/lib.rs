@@ -38,9 +38,13 @@ pub mod hosts;
 
 pub mod prometheus;
 
+pub mod s3;
+
 pub mod story;
 
 pub mod credits;
+
+pub mod history;
 
 pub mod cluster;
 

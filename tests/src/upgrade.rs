@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -15,7 +16,7 @@ use tokio::time::Instant;
 use crate::cluster::{ClusterPool, Member};
 use crate::environment;
 use crate::miner::ScriptedMiner;
-use crate::processes::MINERS;
+use crate::processes::{MINERS, executable};
 
 /// An earlier release, whose binary `ops/setup/previous-release.sh` builds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +69,58 @@ impl Release {
         };
         let commit = text.lines().find(|line| !line.starts_with('#'));
         commit.with_context(|| format!("no commit is named for {self:?}"))
+    }
+}
+
+/// Small files to install for an earlier release and this one. The upgrade script hashes every file
+/// that it installs or replaces, which takes a busy machine most of a minute for a debug binary.
+pub struct Installable {
+    /// Runs the earlier release.
+    pub old: PathBuf,
+    /// Runs this one.
+    pub new: PathBuf,
+    _directory: TempDir,
+}
+
+impl Installable {
+    /// Scripts that execute the binaries where they are.
+    ///
+    /// # Errors
+    /// When they cannot be written.
+    pub fn launchers(old: &Path) -> Result<Self> {
+        Self::make(old, |binary, file| {
+            let text = format!("#!/bin/sh\nexec '{}' \"$@\"\n", binary.display());
+            write_program(file, &text)
+        })
+    }
+
+    /// The binaries without symbols, as in the Debian package. Unlike a script, a running binary
+    /// cannot be overwritten in place.
+    ///
+    /// # Errors
+    /// When `strip` fails.
+    pub fn stripped(old: &Path) -> Result<Self> {
+        Self::make(old, |binary, file| {
+            let status = Command::new("strip")
+                .arg("-o")
+                .args([file, binary])
+                .status();
+            let status = status.context("run strip")?;
+            ensure!(status.success(), "strip {}: {status}", binary.display());
+            Ok(())
+        })
+    }
+
+    fn make(binary: &Path, write: impl Fn(&Path, &Path) -> Result<()>) -> Result<Self> {
+        let directory = tempfile::tempdir()?;
+        let [old, new] = ["old", "new"].map(|name| directory.path().join(name));
+        write(binary, &old)?;
+        write(&executable()?, &new)?;
+        Ok(Self {
+            old,
+            new,
+            _directory: directory,
+        })
     }
 }
 

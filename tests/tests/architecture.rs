@@ -66,6 +66,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("raftpool-secrets", &[]),
+    ("raftpool-storage", &[]),
+    (
+        "raftpool-archive",
+        &["raftpool-proto", "raftpool-ledger", "raftpool-storage"],
+    ),
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),

@@ -150,6 +150,23 @@ async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> 
     Ok(())
 }
 
+/// The oldest row of each list of a miner's history.
+async fn history_of(node: &NodeProcess) -> Result<Vec<serde_json::Value>> {
+    let mut rows = Vec::new();
+    for list in ["statement", "rewards", "payouts"] {
+        let page = node
+            .api(&format!("/api/v1/miners/{}/{list}", MINERS[1]))
+            .await?;
+        let oldest = page["items"].as_array().and_then(|items| items.last());
+        rows.push(
+            oldest
+                .with_context(|| format!("no {list}: {page}"))?
+                .clone(),
+        );
+    }
+    Ok(rows)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<()> {
     for (name, _, finalized) in RECORDED {
@@ -174,6 +191,7 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
         let is_lived_in =
             totals["blocks"].as_u64() > Some(1) && totals["payouts"].as_u64() > Some(0);
         ensure!(is_lived_in, "{totals}");
+        let history = history_of(&node).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
         miner.submit_fresh(3).await?;
         miner.read_answers().await?;
@@ -186,6 +204,15 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
         .await?;
         let told = node.tell(&["cluster", "finalize"], &[])?;
         holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
+        ensure!(
+            history_of(&node).await? == history,
+            "the history has changed"
+        );
+        holds(
+            &node.tell(&["ledger", "archive"], &[])?,
+            "no history has been archived",
+        )?;
+        node.tell(&["ledger", "verify"], &["--full"])?;
         ensure!(node.stop().await, "the node ended badly");
         node.verify_books()?;
     }
@@ -205,8 +232,8 @@ async fn accounts_backup_and_export_of_the_previous_release_are_usable() -> Resu
 
     let export = directory.path().join("export.jsonl").display().to_string();
     holds(&tell(&["ledger", "replay", &export])?, "every balance is")?;
-    let mut backups = std::fs::read_dir(directory.path().join("backups"))?;
-    let backup = backups.next().context("no backup")??.path();
+    let mut backups = raftpool_store::list_backups(&directory.path().join("backups"))?;
+    let backup = backups.pop().context("no backup")?.path;
     node.tell(&["backup", "verify"], &[&backup.display().to_string()])?;
 
     node.start(&[]).await?;

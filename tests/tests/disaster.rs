@@ -446,7 +446,7 @@ async fn a_kill_in_the_middle_of_a_backup_leaves_none_that_counts() -> Result<()
     pool.start_node(&[]).await?;
     pool.node.tell(&["backup", "create"], &[])?;
     let names = std::fs::read_dir(&backups)?.collect::<Result<Vec<_>, _>>()?;
-    let is_left = |name: &str| !name.starts_with("backup-");
+    let is_left = |name: &str| !name.starts_with("backup-") && name != ".verified-node-1.json";
     let left: Vec<String> = names
         .iter()
         .map(|entry| entry.file_name().to_string_lossy().into_owned())

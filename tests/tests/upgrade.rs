@@ -15,7 +15,7 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Mem
 use raftpool_tests::command::holds;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, executable};
-use raftpool_tests::upgrade::{JobWatch, Longest, Release, run_script, script};
+use raftpool_tests::upgrade::{Installable, JobWatch, Longest, Release, run_script, script};
 use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
@@ -277,17 +277,18 @@ async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job
     let Some(old) = Release::Previous.program()? else {
         return Ok(());
     };
-    let scene = Scene::start(Release::Previous, &old).await?;
+    let files = Installable::launchers(&old)?;
+    let scene = Scene::start(Release::Previous, &files.old).await?;
     let builds = async || -> Result<Vec<Value>> {
         let status = scene.pool.wait_healthy(HEALING_DEADLINE).await?.status;
         let nodes = status["nodes"].as_array().context("nodes")?.iter();
         Ok(nodes.map(|node| node["version"].clone()).collect())
     };
     let before = builds().await?;
-    scene.roll_out(&executable()?, |_, _| Ok(())).await?;
+    scene.roll_out(&files.new, |_, _| Ok(())).await?;
     let upgraded = builds().await?;
     ensure!(upgraded == [env!("CARGO_PKG_VERSION"); 3] && upgraded != before);
-    scene.roll_out(&old, |_, _| Ok(())).await?;
+    scene.roll_out(&files.old, |_, _| Ok(())).await?;
     ensure!(builds().await? == before);
     scene.nobody_was_without_a_job().await
 }
@@ -298,10 +299,11 @@ async fn an_upgrade_from_the_first_release_loses_nothing_and_is_finalized_when_n
     let Some(old) = Release::First.program()? else {
         return Ok(());
     };
-    let scene = Scene::start(Release::First, &old).await?;
+    let files = Installable::stripped(&old)?;
+    let scene = Scene::start(Release::First, &files.old).await?;
     let pool = scene.pool.clone();
     let is_held_back = |member: &Member, old| scene.is_not_to_be_finalized(member, old);
-    scene.roll_out(&executable()?, is_held_back).await?;
+    scene.roll_out(&files.new, is_held_back).await?;
 
     let asked = pool.member(2)?;
     let known = Some(u64::from(COMMAND_VERSION));
@@ -349,11 +351,12 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     let Some(old) = release.program()? else {
         return Ok(());
     };
-    let scene = Scene::start(release, &old).await?;
-    let (pool, program) = (scene.pool.clone(), executable()?);
+    let files = Installable::launchers(&old)?;
+    let scene = Scene::start(release, &files.old).await?;
+    let pool = scene.pool.clone();
     let old_leader = pool.leader().await?;
     let early = pool.member(old_leader % 3 + 1)?;
-    run_with(&pool, &early, &program).await?;
+    run_with(&pool, &early, &files.new).await?;
     scene.is_mined().await?;
 
     let (known, finalized) = scene.versions(&early).await?;
@@ -387,7 +390,7 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     killed.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
 
-    run_with(&pool, &early, &old).await?;
+    run_with(&pool, &early, &files.old).await?;
     scene.is_mined().await?;
     scene.nothing_is_lost().await?;
     Ok(())

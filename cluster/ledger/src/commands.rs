@@ -9,9 +9,9 @@ use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, UserRejection, bans, beginning, blocks, incentives, key, network, notices,
-    operators, owners, payouts, price, rewind, settings, shares, strays, sweep, terms, tokens,
-    users, version,
+    Outcome, Rejection, UserRejection, archive, bans, beginning, blocks, incentives, key, network,
+    notices, operators, owners, payouts, price, rewind, settings, shares, strays, sweep, terms,
+    tokens, users, version,
 };
 
 /// Writes what every row of the table says into the functions that ask for it.
@@ -85,13 +85,15 @@ commands! { (books, settings, command)
         3 if command.settings.as_ref().is_some_and(settings::needs_version_3),
         5 if command.replaces.is_some(),
         6 if command.settings.as_ref().is_some_and(|it| it.operator_second_factor != 0),
-        8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()) =>
+        8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
+        10 if command.settings.as_ref().is_some_and(archive::is_configured) =>
         settings::change(books, command);
     // The step itself: who proposes it has asked every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
-    AddCoin(reason) "add_coin" 9 => crate::coin::registry::add(books, command);
+    AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured) =>
+        crate::coin::registry::add(books, command);
     SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
@@ -132,6 +134,11 @@ commands! { (books, settings, command)
     WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(books, settings, command);
     ImportBalances(reason) "import_balances" 7 => opening::import(books, settings, command);
     CreditMiners "credit_miners" 3 => incentives::run::step(since_3(books)?, settings, command);
+
+    SealSegment "seal_segment" 10 => archive::segments::seal(books, command);
+    StoreSegment "store_segment" 10 => archive::segments::store(books, command);
+    PruneSegment "prune_segment" 10 => archive::prune::step(books, command);
+    DiscardSegment "discard_segment" 10 => archive::segments::discard(books, command);
 
     HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>

@@ -82,7 +82,8 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L11",
-        statement: "the journal sums to the account balances of the pool and of every miner",
+        statement: "the journal and its summaries sum to the account balances of the pool and of \
+            every miner",
         fatal: true,
     },
     Invariant {

@@ -39,6 +39,7 @@ mod miners;
 mod payouts;
 mod terms;
 
+pub mod archive;
 mod audits;
 pub mod bans;
 mod beginning;
@@ -90,8 +91,8 @@ pub use shares::score::SCORE_OF_A_BLOCK;
 pub use state::{StateError, StateRead};
 pub use stop::{ApplyError, EntryContext};
 pub use users::rejection::UserRejection;
-pub use verify::verify;
-pub use version::known::COINS_VERSION;
+pub use verify::{Checkpoint, Verified, verify, verify_from};
+pub use version::known::{ARCHIVE_VERSION, COINS_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// What the example of a typed key is made of.

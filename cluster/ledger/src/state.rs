@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use crate::archive::{Archive, ArchiveError};
 use crate::coin::CoinId;
 
 /// Reading the state failed below the ledger; the process must stop rather than guess.
@@ -20,6 +21,15 @@ pub enum StateError {
         /// What the decoder said.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
+    },
+    /// Pruned history cannot be read. The ledger itself is intact, and commands never meet this.
+    #[error("cannot read archive file {file}")]
+    Archive {
+        /// The file's name in its segment.
+        file: String,
+        /// What is wrong with it.
+        #[source]
+        source: ArchiveError,
     },
 }
 
@@ -40,6 +50,12 @@ pub trait StateRead {
     /// The coin whose records it presents. A stored state presents the default coin, and a wrapper that of
     /// its base.
     fn coin(&self) -> CoinId;
+
+    /// Where views read pruned history. A wrapper for readers passes on that of its base; an [`Overlay`]
+    /// does not, so that no command depends on it.
+    fn archive(&self) -> Option<&dyn Archive> {
+        None
+    }
 
     /// The value under `key`.
     ///

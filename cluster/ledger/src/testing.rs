@@ -4,6 +4,7 @@
 //! It applies real commands with the real ledger, at once and on one thread. Faults are switched
 //! on by the test. Running a proposal inside a query would wait for itself forever.
 
+mod archive;
 mod coins;
 mod samples;
 mod spoil;
@@ -27,6 +28,7 @@ use crate::stop::EntryContext;
 
 pub use crate::commands::COMMAND_NAMES;
 pub use crate::key::RECORD_KINDS;
+pub use archive::MemoryArchive;
 pub use coins::*;
 pub use samples::*;
 pub use spoil::{spoil, spoil_miner};

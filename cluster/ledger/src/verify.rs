@@ -2,14 +2,45 @@
 //!
 //! Reads the whole state once; the memory it takes grows with the number of miners and users.
 
+use prost::Message;
+use raftpool_proto::ledger as row;
+
 use crate::coin::{CoinParams, CoinState};
 use crate::invariant::unbalanced;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
-    StateError, StateRead, bans, blocks, groups, incentives, journal, key, miners, network,
-    notices, payouts, series, strays, terms, tokens, users, version, window,
+    StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miners,
+    network, notices, payouts, series, strays, terms, tokens, users, version, window,
 };
+
+/// The sums of the journals that a verification found correct, so that the next one reads only newer
+/// entries. Damage to older entries is found only without it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Checkpoint(row::Checkpoint);
+
+impl Checkpoint {
+    /// Its form for a file.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.0.encode_to_vec()
+    }
+
+    /// `None` if the bytes are no checkpoint.
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        row::Checkpoint::decode(bytes).ok().map(Self)
+    }
+}
+
+/// The result of a verification.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Verified {
+    /// Empty if every invariant holds.
+    pub violations: Vec<Violation>,
+    /// Where the next verification can start; `None` if there are violations.
+    pub checkpoint: Option<Checkpoint>,
+    /// How many journal entries were read with their lines.
+    pub entries_read: u64,
+}
 
 /// Checks every invariant over the whole state, whichever coin it presents; an empty list means that all
 /// hold. A violation in a coin other than the default one begins with that coin's name.
@@ -17,10 +48,34 @@ use crate::{
 /// # Errors
 /// When the state cannot be read.
 pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
-    let mut violations = Vec::new();
+    Ok(verify_from(state, None, &mut |_, _| ())?.violations)
+}
+
+/// The same, without the journal entries that a checkpoint covers. `progress` receives how much of a coin's
+/// journal is done, and the total.
+///
+/// A checkpoint can be of another ledger, or of this one before a restore, so violations are reported only
+/// after a pass without it.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn verify_from(
+    state: &dyn StateRead,
+    checkpoint: Option<&Checkpoint>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Verified, StateError> {
+    let (mut violations, mut next, mut entries_read) = (Vec::new(), row::Checkpoint::default(), 0);
     for coin in LedgerView::new(state).coins()? {
         let id = coin.params.id;
-        for mut violation in verify_coin(&CoinState::new(state, id), &coin.params)? {
+        let state = CoinState::new(state, id);
+        let start = checkpoint.and_then(|it| it.0.coins.get(&id.number()));
+        let mut found = verify_coin(&state, &coin.params, start, progress)?;
+        if start.is_some() && !found.violations.is_empty() {
+            found = verify_coin(&state, &coin.params, None, progress)?;
+        }
+        next.coins.insert(id.number(), found.sums);
+        entries_read += found.entries_read;
+        for mut violation in found.violations {
             if !id.is_default() {
                 violation.detail = format!("{}: {}", coin.name, violation.detail);
             }
@@ -33,10 +88,25 @@ pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     groups::verify::check(&mut scan)?;
     notices::verify::check(&mut scan)?;
     version::verify::check(&mut scan)?;
-    Ok(scan.violations)
+    Ok(Verified {
+        checkpoint: scan.violations.is_empty().then_some(Checkpoint(next)),
+        violations: scan.violations,
+        entries_read,
+    })
 }
 
-fn verify_coin(state: &dyn StateRead, coin: &CoinParams) -> Result<Vec<Violation>, StateError> {
+struct VerifiedCoin {
+    violations: Vec<Violation>,
+    sums: row::JournalSums,
+    entries_read: u64,
+}
+
+fn verify_coin(
+    state: &dyn StateRead,
+    coin: &CoinParams,
+    checkpoint: Option<&row::JournalSums>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<VerifiedCoin, StateError> {
     let mut scan = Scan {
         state,
         violations: Vec::new(),
@@ -54,11 +124,16 @@ fn verify_coin(state: &dyn StateRead, coin: &CoinParams) -> Result<Vec<Violation
     terms::verify::check(&mut scan)?;
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;
-    journal::verify::check(&mut scan, &accounts)?;
+    let (sums, entries_read) = journal::verify::check(&mut scan, &accounts, checkpoint, progress)?;
     incentives::verify::check(&mut scan, &accounts)?;
     network::verify::check(&mut scan)?;
     strays::verify::check(&mut scan)?;
-    Ok(scan.violations)
+    archive::verify::check(&mut scan)?;
+    Ok(VerifiedCoin {
+        violations: scan.violations,
+        sums,
+        entries_read,
+    })
 }
 
 impl LedgerView<'_> {
@@ -68,5 +143,17 @@ impl LedgerView<'_> {
     /// When the state cannot be read.
     pub fn verify(&self) -> ViewResult<Vec<Violation>> {
         verify(self.state)
+    }
+
+    /// The same from a checkpoint, as [`verify_from`] does it.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn verify_from(
+        &self,
+        checkpoint: Option<&Checkpoint>,
+        progress: &mut dyn FnMut(u64, u64),
+    ) -> ViewResult<Verified> {
+        verify_from(self.state, checkpoint, progress)
     }
 }

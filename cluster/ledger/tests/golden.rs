@@ -30,6 +30,8 @@ use raftpool_ledger::{
 
 use story::story;
 
+const ARCHIVE_KINDS: std::ops::RangeInclusive<u8> = 0x90..=0x9f;
+
 fn path(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
         .join("testdata/golden")
@@ -159,7 +161,18 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
         _ => None,
     });
     let kinds: BTreeSet<&str> = bodies.iter().chain(carried).map(command_name).collect();
-    assert_eq!(kinds, COMMAND_NAMES.iter().copied().collect());
+    // The archive needs months of work, and has a recording of its own.
+    let of_archive = [
+        "seal_segment",
+        "store_segment",
+        "prune_segment",
+        "discard_segment",
+    ];
+    let names = COMMAND_NAMES.iter().copied();
+    assert_eq!(
+        kinds,
+        names.filter(|name| !of_archive.contains(name)).collect()
+    );
     let (state, outcomes) = replay(&commands);
     let refused: Vec<_> = outcomes
         .iter()
@@ -172,7 +185,27 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
     // Only a pool that was created with version 6 has 0x0e.
     let over = [0x03, 0x32, 0x68, 0x85, 0x0e];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
-    assert_eq!(found, kinds.filter(|kind| !over.contains(kind)).collect());
+    let kinds = kinds.filter(|kind| !over.contains(kind) && !ARCHIVE_KINDS.contains(kind));
+    assert_eq!(found, kinds.collect());
+}
+
+/// The digest covers the hashes of all archived rows, so it also pins the tables.
+#[test]
+fn archiving_gives_the_recorded_digest_for_ever() {
+    let (found, digest) = crate::archive::recorded();
+    let kinds = RECORD_KINDS.iter().map(|(kind, _)| kind);
+    assert!(
+        kinds
+            .filter(|kind| ARCHIVE_KINDS.contains(*kind))
+            .all(|kind| found.contains(kind))
+    );
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        std::fs::write(path("archive.txt"), &digest).unwrap();
+    }
+    assert_eq!(
+        digest,
+        std::fs::read_to_string(path("archive.txt")).unwrap()
+    );
 }
 
 /// The table of versions reaches as far as the program says, and no further.

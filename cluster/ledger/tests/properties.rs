@@ -92,6 +92,28 @@ impl Log {
 }
 
 /// The stories must reach everything, or the properties below would say little.
+/// The commands of users move no money, and have random stories of their own in `users/random.rs`.
+const OF_USERS: &[&str] = &[
+    "register_user",
+    "log_in",
+    "note_failed_log_in",
+    "reset_password",
+    "by_user",
+    "create_user",
+    "manage_user",
+    "change_invitation",
+    "accept_invitation",
+    "by_operator",
+    "reseal",
+    "sweep",
+    "confirm_contact",
+    "unsubscribe",
+    "count_message",
+    "raise_notices",
+    "claim_notices",
+    "note_notices",
+];
+
 #[test]
 fn random_stories_reach_every_outcome() {
     let mut runner = TestRunner::deterministic();
@@ -133,31 +155,15 @@ fn random_stories_reach_every_outcome() {
         "lift_broad_ban",
         // It needs days to pass: `properties/seasons.rs`.
         "credit_miners",
-    ];
-    // Those of users move no money, and have random stories of their own in `users/random.rs`.
-    let of_users = [
-        "register_user",
-        "log_in",
-        "note_failed_log_in",
-        "reset_password",
-        "by_user",
-        "create_user",
-        "manage_user",
-        "change_invitation",
-        "accept_invitation",
-        "by_operator",
-        "reseal",
-        "sweep",
-        "confirm_contact",
-        "unsubscribe",
-        "count_message",
-        "raise_notices",
-        "claim_notices",
-        "note_notices",
+        // They need months: `archive`.
+        "seal_segment",
+        "store_segment",
+        "prune_segment",
+        "discard_segment",
     ];
     let commands = COMMAND_NAMES
         .iter()
-        .filter(|name| !rare.contains(name) && !of_users.contains(name));
+        .filter(|name| !rare.contains(name) && !OF_USERS.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
         assert!(
             counts.get(kind).is_some_and(|count| *count >= 20),

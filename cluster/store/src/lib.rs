@@ -46,8 +46,8 @@ mod metrics;
 mod error;
 
 pub use backup::{
-    BackupInfo, BackupRequest, FoundBackup, Founding, found_anew, list_backups, restore_backup,
-    verify_backup,
+    Attachment, BackupFile, BackupInfo, BackupRequest, Checks, FoundBackup, Founding, Progress,
+    backup_files, found_anew, list_backups, restore_backup, verify_backup, verify_backup_with,
 };
 pub use error::StoreError;
 pub use fail_stop::FailStop;

@@ -109,7 +109,7 @@ impl Store {
 }
 
 /// Names below a data directory: those of the store, and of the program around it.
-const NAMES: [&str; 10] = [
+const NAMES: [&str; 13] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -118,6 +118,9 @@ const NAMES: [&str; 10] = [
     "epoch",
     "admin.sock",
     "last-stop.json",
+    "disk-usage.json",
+    "verify-checkpoint",
+    "archive",
     "certificate.pem",
     "certificate.tmp",
 ];

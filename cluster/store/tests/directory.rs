@@ -215,6 +215,7 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
         made_at_ms,
         program: "test".to_owned(),
         kept_max: 5,
+        attachments: Vec::new(),
     };
     let store = open(&data);
     apply_usual(&store, 0..2).await;

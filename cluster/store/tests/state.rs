@@ -180,6 +180,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
                 made_at_ms,
                 program: "test".to_owned(),
                 kept_max: 1,
+                attachments: Vec::new(),
             };
             let made = copier.back_up(&request).unwrap().info.unwrap();
             (made.index, made.digest)

@@ -35,6 +35,7 @@ mod socket;
 mod strays;
 mod tokens;
 mod users;
+mod verify;
 mod workers;
 
 use std::path::{Path, PathBuf};
@@ -54,6 +55,7 @@ pub(crate) use changes::{Admin, Peer};
 pub use changes::{AdminCoinParts, AdminParts};
 pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
 pub use socket::AdminError;
+pub use verify::Verifier;
 
 /// Most open connections: operators are few.
 const CONNECTIONS_MAX: usize = 32;

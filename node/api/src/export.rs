@@ -9,6 +9,7 @@
 
 pub mod incentives;
 pub mod selection;
+pub mod work;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -25,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::number::Decimal;
 use incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
 use selection::Selection;
+use work::{MovedDays, WorkRow};
 
 /// Entries, lines and miners read at a time.
 const CHUNK: usize = 1_000;
@@ -33,6 +35,8 @@ const CHUNK: usize = 1_000;
 pub const EXPORT_FORMAT: u32 = 1;
 /// The form with the lines of incentives, which only a pool that has ever had any writes.
 pub const EXPORT_FORMAT_INCENTIVES: u32 = 2;
+/// The form of a full export of such a pool, which also has the daily work.
+pub const EXPORT_FORMAT_WORK: u32 = 3;
 
 /// Atomic units by name of the account, as decimal text with a sign.
 pub type Amounts = BTreeMap<String, String>;
@@ -48,7 +52,7 @@ pub fn miners_accounts() -> [&'static str; 5] {
 pub enum ExportRow {
     /// The first line: what the rest is.
     Head {
-        /// [`EXPORT_FORMAT`] or [`EXPORT_FORMAT_INCENTIVES`].
+        /// [`EXPORT_FORMAT`], [`EXPORT_FORMAT_INCENTIVES`] or [`EXPORT_FORMAT_WORK`].
         format: u32,
         /// Name of the chain's network.
         network: String,
@@ -120,6 +124,8 @@ pub enum ExportRow {
     Bonus(BonusRow),
     /// One miner's part of the bonus before it.
     BonusPart(BonusPartRow),
+    /// A day of a miner's work; all of them precede the credits.
+    Work(WorkRow),
     /// What came of one day for the miner that follows.
     Credit(CreditRow),
     /// What one miner has in the end.
@@ -165,10 +171,12 @@ pub fn export(
 ) -> Result<(), StateError> {
     let settings = view.settings()?.unwrap_or_default();
     let (mut rules, run) = (incentives::rules(view)?, view.credit_run()?);
+    let has_incentives = !rules.is_empty();
     let head = ExportRow::Head {
-        format: match rules.is_empty() {
-            true => EXPORT_FORMAT,
-            false => EXPORT_FORMAT_INCENTIVES,
+        format: match has_incentives {
+            false => EXPORT_FORMAT,
+            true if selection.is_all() => EXPORT_FORMAT_WORK,
+            true => EXPORT_FORMAT_INCENTIVES,
         },
         network: settings.network,
         pool_address: settings.pool_address,
@@ -191,6 +199,7 @@ pub fn export(
     let amounts = accounts(&view.accounts()?);
     if emit(ExportRow::Accounts { amounts }).is_break()
         || incentives::export_bonuses(view, emit)?.is_break()
+        || (has_incentives && work::export_work(view, emit)?.is_break())
     {
         return Ok(());
     }
@@ -278,6 +287,7 @@ fn export_miners(
     view: &LedgerView<'_>,
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<(), StateError> {
+    let moved = MovedDays::read(view)?;
     let mut after: Option<String> = None;
     loop {
         let miners = view.miners(after.as_deref(), CHUNK)?;
@@ -298,7 +308,7 @@ fn export_miners(
                 .chain([(Account::Debt, -i128::from(miner.debt_atomic))]);
             let own = own.filter(|(_, amount)| *amount != 0);
             let amounts = own.map(|(account, amount)| (name(account), amount.to_string()));
-            let credits = incentives::credits(view, &miner.address)?.into_iter();
+            let credits = incentives::credits(view, &miner.address, &moved)?.into_iter();
             let row = ExportRow::Miner {
                 miner: miner.address,
                 amounts: amounts.collect(),

@@ -75,7 +75,7 @@ mod number;
 mod metrics;
 
 pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountParts, Accounts, AccountsError, is_key_right};
-pub use admin::{AdminCoinParts, AdminError, AdminParts, AdminServer};
+pub use admin::{AdminCoinParts, AdminError, AdminParts, AdminServer, Verifier};
 pub use backups::{BackupControl, BackupMade};
 pub use bans::LocalBans;
 pub use control::{ChangeRefusal, ClusterControl, MemberChanged};

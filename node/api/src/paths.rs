@@ -13,6 +13,7 @@ use crate::dto::admin::{
     Changed, MoveRequest, PauseRequest, ReleaseRequest, ReverseRequest, SettingsInForce,
     SettingsRequest, Status, Verified,
 };
+use crate::dto::archive::{ArchiveStatus, VerifyProgress};
 use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
 use crate::dto::block::Block;
 use crate::dto::books::AccountsAndReserve;
@@ -176,8 +177,12 @@ paths! {
     WITHDRAW_FEES: Post<WithdrawRequest, Changed> = "/admin/v1/fees/withdraw";
     /// The pool's income per day (`since_ms`, `from_index`).
     INCOME: Get<At<IncomePage>> = "/admin/v1/income";
-    /// Verifies the whole books, which takes a while.
+    /// Verifies the ledger from the last checkpoint, or all of it and its archive (`full`).
     VERIFY: Get<At<Verified>> = "/admin/v1/ledger/verify";
+    /// The progress of the latest verification.
+    VERIFY_PROGRESS: Get<At<VerifyProgress>> = "/admin/v1/ledger/verify/progress";
+    /// The archive's segments, and the state of their files on this node.
+    ARCHIVE: Get<At<ArchiveStatus>> = "/admin/v1/ledger/archive";
     /// The books as lines, each an [`ExportRow`](crate::dto::export::ExportRow) (`account`, `miner`,
     /// `block`, `payout`, `since_ms`, `until_ms`).
     EXPORT: Get<()> = "/admin/v1/ledger/export";

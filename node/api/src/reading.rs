@@ -13,6 +13,7 @@ use std::time::Duration;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
+use raftpool_ledger::archive::Archive;
 use raftpool_ledger::cluster::{BoxStream, ClusterEvent, ReadError};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Direction, Visit};
@@ -176,7 +177,13 @@ impl Reader {
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for an API request"
             );
-            Problem::new(problem::LEDGER_UNREADABLE, "try another node")
+            let detail = match &error {
+                ReadError::State(StateError::Archive { .. }) => {
+                    format!("{error}; try another node")
+                }
+                _ => "try another node".to_owned(),
+            };
+            Problem::new(problem::LEDGER_UNREADABLE, detail)
         })
     }
 
@@ -271,6 +278,10 @@ impl Awaited<'_> {
 impl StateRead for Awaited<'_> {
     fn coin(&self) -> CoinId {
         self.state.coin()
+    }
+
+    fn archive(&self) -> Option<&dyn Archive> {
+        self.state.archive()
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {

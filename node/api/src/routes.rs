@@ -62,6 +62,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(miners::miner_payouts))
         .routes(routes!(books::statement))
         .routes(routes!(downloads::statement_csv))
+        .routes(routes!(downloads::yearly_csv))
         .routes(routes!(series::miner_series))
         .routes(routes!(blocks::blocks))
         .routes(routes!(blocks::block))

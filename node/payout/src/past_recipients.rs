@@ -23,7 +23,7 @@ pub struct PastRecipient {
 
 /// Reads the history of this node's own wallet; peers do not serve theirs.
 pub(crate) async fn past_recipients(ctx: &Context) -> Result<Vec<PastRecipient>, Obstacle> {
-    let first_payout = ctx.read(|view| view.payout(1))?;
+    let first_payout = ctx.read(|view| view.stored_payout(1))?;
     let wallet = ctx.chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
     let tip = ctx.chain.believed_tip().await?;
     let ready = crate::chain::PoolWallet::new(ctx.chain.clone(), wallet.clone());

@@ -1,5 +1,8 @@
 //! `raftpool backup`
 
+mod source;
+
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -7,19 +10,26 @@ use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
 use raftpool_api::dto::admin::Verified;
 use raftpool_api::{BackupMade, paths};
+use raftpool_ledger::archive::Segment;
 use raftpool_ledger::view::LedgerView;
+use raftpool_storage::StorageError;
 use raftpool_store::{
-    BackupInfo, BackupRequest, Store, list_backups, restore_backup, verify_backup,
+    BackupInfo, BackupRequest, Checks, Founding, Store, StoreOptions, backup_files, list_backups,
+    restore_backup, verify_backup_with,
 };
 
+use self::source::Source;
 use super::examples;
 use crate::admin_client::{AdminClient, is_not_running};
+use crate::backup::{attachments, lacking_archive_files, list_remote};
 use crate::config::{BackupSection, Config, environment};
+use crate::progress::Progress;
 use crate::recovery::{
     founding, identity_of, new_identity, options, other_pool, tell_what_comes_next, write_as_owner,
 };
 use crate::system::now_ms;
-use crate::words::{chain_of, duration};
+use crate::verifier::pruned_segments;
+use crate::words::{chain_of, counted, duration};
 
 /// Create, list, verify and restore ledger backups
 ///
@@ -34,10 +44,13 @@ pub(crate) enum BackupCommand {
     /// of `backup.keep`.
     #[command(after_help = examples::BACKUP_CREATE)]
     Create(BackupArgs),
-    /// List backups, oldest first
+    /// List local and remote backups, oldest first
     List(BackupArgs),
-    /// Verify every file of a backup and check the invariants of its ledger
-    Verify(OneBackupArgs),
+    /// Verify the files of a backup and check the invariants of its ledger
+    ///
+    /// Without `--full`, skips unchanged files that the node has verified within the last day, or
+    /// within the last week for a remote backup.
+    Verify(VerifyArgs),
     /// Restore a backup into the empty data directory of a new cluster's first node
     ///
     /// The node becomes the only member of a cluster with a new ID. With a `[cluster]` section,
@@ -60,19 +73,29 @@ pub(crate) struct BackupArgs {
 pub(crate) struct OneBackupArgs {
     /// Configuration file of the node
     config: PathBuf,
-    /// Name of a backup in the configured directory, or path to a backup
+    /// Name of a backup in the configured directory or remote location, or path to a backup
     backup: PathBuf,
+    /// Use the copy in the remote location even if there is a local one
+    #[arg(long)]
+    remote: bool,
+}
+
+/// Which backup to verify, and how thoroughly.
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    backup: OneBackupArgs,
+    /// Read every file, including those that were verified recently
+    #[arg(long)]
+    full: bool,
 }
 
 pub(super) async fn execute(command: &BackupCommand) -> anyhow::Result<ExitCode> {
     match command {
         BackupCommand::Create(args) => create(&args.config).await?,
-        BackupCommand::List(args) => list(&load(&args.config)?)?,
-        BackupCommand::Verify(args) => return verify(&path_of(&args.config, &args.backup)?),
-        BackupCommand::Restore(args) => {
-            let path = path_of(&args.config, &args.backup)?;
-            restore(&load(&args.config)?, &path)?;
-        }
+        BackupCommand::List(args) => list(&load(&args.config)?).await?,
+        BackupCommand::Verify(args) => return verify(args).await,
+        BackupCommand::Restore(args) => restore(args).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -86,18 +109,13 @@ fn section(config: &Config) -> anyhow::Result<&BackupSection> {
     section.context("cannot find the backup directory: the configuration has no [backup] section")
 }
 
-/// A name is one in the configured directory; everything else is a path.
-fn path_of(config: &Path, backup: &Path) -> anyhow::Result<PathBuf> {
-    if backup.components().count() > 1 {
-        return Ok(backup.to_owned());
-    }
-    Ok(section(&load(config)?)?.directory.join(backup))
-}
-
 async fn create(config_file: &Path) -> anyhow::Result<()> {
     let config = load(config_file)?;
     let client = AdminClient::new(&config, config_file)?;
-    match client.post(paths::BACK_UP, &()).await {
+    let progress = Progress::waiting("creating a backup");
+    let made = client.post(paths::BACK_UP, &()).await;
+    drop(progress);
+    match made {
         Ok(BackupMade {
             name,
             index,
@@ -122,12 +140,17 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
             directory.display()
         )
     })?;
-    let made = store.state().back_up(&BackupRequest {
+    let request = BackupRequest {
         directory: section.directory.clone(),
         made_at_ms: now_ms(),
         program: env!("CARGO_PKG_VERSION").to_owned(),
         kept_max: section.keep as usize,
-    });
+        attachments: attachments(config),
+    };
+    let progress = Progress::bytes("copying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    let made = store.state().back_up_with(&request, &report);
+    drop(progress);
     store.close().await?;
     let made = made?;
     let name = made.name();
@@ -140,7 +163,7 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn list(config: &Config) -> anyhow::Result<()> {
+async fn list(config: &Config) -> anyhow::Result<()> {
     let section = section(config)?;
     let found = list_backups(&section.directory)?;
     if found.is_empty() {
@@ -151,6 +174,23 @@ fn list(config: &Config) -> anyhow::Result<()> {
         match backup.info {
             Ok(info) => println!("{name}: complete, {}", described(&info)),
             Err(error) => println!("{name}: NOT USABLE, {}", chain_of(&error.into())),
+        }
+    }
+    let Some(storage) = config.open_backup_remote()? else {
+        return Ok(());
+    };
+    let found = list_remote(&storage).await?;
+    if found.is_empty() {
+        println!("no backups in {storage}");
+    }
+    for backup in found {
+        let name = &backup.name;
+        match backup.index(&storage).await {
+            Ok(Ok(index)) => println!("{name}: remote, complete, {}", described(&index.info)),
+            Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", chain_of(&error)),
+            // Its node has deleted it since the listing.
+            Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
+            Err(error) => return Err(error),
         }
     }
     Ok(())
@@ -164,31 +204,67 @@ fn described(info: &BackupInfo) -> String {
     )
 }
 
-fn verify(path: &Path) -> anyhow::Result<ExitCode> {
-    let (info, verified) = verify_backup(path, |state| Verified::read(&LedgerView::new(state)))?;
+async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
+    let source = Source::find(&args.backup, args.full).await?;
+    let recorded = Checks::of_backup(&source.path, now_ms());
+    let mut checks = match args.full {
+        true => Checks::default(),
+        false => Checks::of_backup(&source.path, now_ms()),
+    };
+    let progress = Progress::bytes("verifying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    let verified = verify_backup_with(&source.path, &mut checks, &report, |state| {
+        let view = LedgerView::new(state);
+        Ok((Verified::read(&view)?, pruned_segments(&view)?))
+    });
+    drop(progress);
+    let (info, skipped, (verified, segments)) = verified.inspect_err(|_| recorded.discard())?;
     println!("{}", described(&info));
     println!("digest {}", info.digest);
     for violation in &verified.violations {
         println!("invariant violated: {violation}");
     }
-    match verified.violations.is_empty() {
-        true => {
-            println!("every file is intact, and every invariant holds");
-            Ok(ExitCode::SUCCESS)
-        }
-        false => Ok(ExitCode::FAILURE),
+    let is_complete = report_archive(&source.path, &segments)?;
+    if !verified.violations.is_empty() || !is_complete {
+        return Ok(ExitCode::FAILURE);
     }
+    let skipped = skipped + source.skipped;
+    if skipped > 0 {
+        let files = counted(skipped, "file");
+        println!("verified recently and not read again: {files}; use --full to read every file");
+    }
+    println!("every file is intact, and every invariant holds");
+    Ok(ExitCode::SUCCESS)
 }
 
-fn restore(config: &Config, path: &Path) -> anyhow::Result<()> {
+/// Names the archive files that a backup's ledger needs and the backup lacks; returns whether it has all.
+fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
+    let lacking = lacking_archive_files(segments, &backup_files(path)?.1);
+    for name in &lacking {
+        println!("archive file {name} is missing from the backup or damaged");
+    }
+    Ok(lacking.is_empty())
+}
+
+async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
+    let config = &load(&args.config)?;
     write_as_owner(&config.raw.node.data_directory)?;
-    let (info, (mismatch, violations)) = verify_backup(path, |state| {
-        let view = LedgerView::new(state);
-        Ok((
-            other_pool(config, &view)?,
-            Verified::read(&view)?.violations,
-        ))
-    })?;
+    let source = Source::find(args, true).await?;
+    let path = &source.path;
+    let progress = Progress::bytes("verifying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    // `restore_backup` reads every file in any case.
+    let mut checks = Checks::of_backup(path, now_ms());
+    let (info, _, (mismatch, violations, segments)) =
+        verify_backup_with(path, &mut checks, &report, |state| {
+            let view = LedgerView::new(state);
+            Ok((
+                other_pool(config, &view)?,
+                Verified::read(&view)?.violations,
+                pruned_segments(&view)?,
+            ))
+        })?;
+    drop(progress);
     ensure!(
         violations.is_empty(),
         "cannot restore {}: its ledger violates invariants: {}",
@@ -198,18 +274,43 @@ fn restore(config: &Config, path: &Path) -> anyhow::Result<()> {
     if let Some(mismatch) = mismatch {
         bail!("cannot restore {}: {mismatch}", path.display());
     }
+    // Balances do not depend on the archive, and the node can fetch the files later.
+    report_archive(path, &segments)?;
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
     let founding = founding(
         config,
         &format!("restored from the backup at log index {}", info.index),
     );
-    restore_backup(path, &options(directory, identity), &founding)?;
+    copy_back(config, path, &options(directory, identity), &founding)?;
     println!(
         "restored the ledger into {} up to log index {}",
         directory.display(),
         info.index
     );
     tell_what_comes_next(config, identity);
+    Ok(())
+}
+
+fn copy_back(
+    config: &Config,
+    path: &Path,
+    options: &StoreOptions,
+    founding: &Founding,
+) -> anyhow::Result<()> {
+    let attachments = attachments(config);
+    let progress = Progress::bytes("restoring", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    restore_backup(path, options, founding, &attachments, &report)?;
+    drop(progress);
+    let (_, files) = backup_files(path)?;
+    let attached = files.iter().filter_map(|file| file.name.split_once('/'));
+    let mut left: BTreeSet<&str> = attached.map(|(name, _)| name).collect();
+    left.retain(|name| attachments.iter().all(|known| known.name != *name));
+    for name in left {
+        println!(
+            "the backup's `{name}` files were not restored: no directory is configured for them"
+        );
+    }
     Ok(())
 }

@@ -178,7 +178,10 @@ pub(super) const BACKUP_RESTORE: &str = r"Examples:
 
 pub(super) const LEDGER_VERIFY: &str = r"Examples:
   # Verify the ledger of a running or stopped node
-  raftpool ledger verify raftpool.toml";
+  raftpool ledger verify raftpool.toml
+
+  # Also read the entries that were verified before, and the whole archive
+  raftpool ledger verify raftpool.toml --full";
 
 pub(super) const LEDGER_EXPORT: &str = r"Examples:
   # Export the whole ledger and check the export

@@ -109,6 +109,11 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/backups.md"),
     ),
     (
+        "archive",
+        "history retention and the archive",
+        include_str!("../../../docs/archive.md"),
+    ),
+    (
         "names-and-balancers",
         "DNS and load balancers for failover",
         include_str!("../../../docs/names-and-balancers.md"),

@@ -2,20 +2,21 @@
 
 mod export;
 mod replay;
+mod verify;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
-use raftpool_api::dto::admin::Verified;
-use raftpool_api::{At, paths};
+use raftpool_archive::ArchiveDirectory;
 use raftpool_ledger::StateError;
+use raftpool_ledger::archive::ArchivedState;
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{StillBooks, skip_entry};
 
 use super::examples;
-use crate::admin_client::{AdminClient, is_not_running};
+use crate::arguments::OutputFormat;
 use crate::coin_option::CoinOption;
 use crate::config::{Config, environment};
 use crate::recovery;
@@ -26,11 +27,24 @@ use export::ExportArgs;
 pub(crate) enum LedgerCommand {
     /// Check every invariant of every coin; the exit code is 1 if one is violated
     ///
-    /// Queries the node if it is running. Otherwise, reads its data directory without modifying it.
+    /// Skips the journal entries that an earlier run on this node has verified, and checks that the
+    /// archive files exist. Queries the node if it is running. Otherwise, reads its data directory
+    /// without modifying it.
     #[command(after_help = examples::LEDGER_VERIFY)]
     Verify {
         /// Configuration file of the node
         config: PathBuf,
+        /// Read the whole journal, and compare every archive file and its rows with their hashes
+        #[arg(long)]
+        full: bool,
+    },
+    /// List the archived months of every coin; the exit code is 1 if this node lacks a file
+    Archive {
+        /// Configuration file of the node
+        config: PathBuf,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+        output: OutputFormat,
     },
     /// Export one coin's journal and the balance of every account and miner
     ///
@@ -64,7 +78,8 @@ pub(super) async fn execute(
     option: &CoinOption,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        LedgerCommand::Verify { config } => verify(config).await,
+        LedgerCommand::Verify { config, full } => verify::verify(config, *full).await,
+        LedgerCommand::Archive { config, output } => verify::archive(config, *output).await,
         LedgerCommand::Export(args) => export::execute(args, option).await,
         LedgerCommand::Replay { file } => replay::execute(file.as_deref()),
         LedgerCommand::Skip { config, index } => skip(config, *index),
@@ -88,30 +103,6 @@ fn skip(config_file: &Path, index: u64) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn verify(config_file: &Path) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(config_file, environment()?)?;
-    let client = AdminClient::new(&config, config_file)?;
-    let (index, verified) = match client.get_slowly(paths::VERIFY).await {
-        Ok(At { index, value, .. }) => (index, value),
-        Err(error) if is_not_running(&error) => {
-            read_stopped(&config, |view| Ok((view.index()?, Verified::read(view)?)))?
-        }
-        Err(error) => return Err(error),
-    };
-    let Verified { digest, violations } = verified;
-    println!("index {index}, digest {digest}");
-    for violation in &violations {
-        println!("invariant violated: {violation}");
-    }
-    match violations.is_empty() {
-        true => {
-            println!("every invariant holds");
-            Ok(ExitCode::SUCCESS)
-        }
-        false => Ok(ExitCode::FAILURE),
-    }
-}
-
 /// Reads the books of a node that does not run, and changes none of its files: whoever looks may be
 /// root.
 fn read_stopped<T>(
@@ -131,5 +122,6 @@ fn read_stopped<T>(
             directory.display()
         );
     };
-    Ok(books.read(|state| query(&LedgerView::new(state)))?)
+    let archive = ArchiveDirectory::new(config.archive_directory());
+    Ok(books.read(|state| query(&LedgerView::new(&ArchivedState::new(state, &archive))))?)
 }

@@ -2,11 +2,15 @@
 
 use std::path::PathBuf;
 
+use raftpool_storage::Storage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::ConfigError;
+use super::location::{LocationKeys, LocationSection, location_keys};
 use super::sections::require;
+use super::{Config, ConfigError};
+
+pub(super) const REMOTE_KEYS: LocationKeys = location_keys!("backup.remote");
 
 /// `[backup]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -21,7 +25,7 @@ pub struct BackupSection {
     /// Whether to also create a backup each time a payout becomes final.
     #[serde(default = "BackupSection::default_after_payouts")]
     pub after_payouts: bool,
-    /// Number of this node's most recent backups to retain.
+    /// Number of this node's most recent backups to retain, both locally and remotely.
     #[serde(default = "BackupSection::default_keep")]
     pub keep: u32,
     /// Command and arguments that copy each new backup off the host, for example to object storage.
@@ -30,6 +34,9 @@ pub struct BackupSection {
     /// keep credentials in the command's own configuration file.
     #[serde(default)]
     pub copy_command: Vec<String>,
+    /// A bucket or directory to which each new backup is copied, storing unchanged files once. Nodes
+    /// can share one location. A failed copy is retried every minute.
+    pub remote: Option<LocationSection>,
 }
 
 impl BackupSection {
@@ -46,6 +53,9 @@ impl BackupSection {
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
+        if let Some(remote) = &self.remote {
+            remote.check(&REMOTE_KEYS)?;
+        }
         require(
             self.interval_ms >= 1_000,
             "backup.interval_ms",
@@ -62,5 +72,18 @@ impl BackupSection {
             "backup.keep",
             "must be at least 1, because the latest backup is always retained".into(),
         )
+    }
+}
+
+impl Config {
+    /// Opens `[backup.remote]`, if it is configured. Blocks, but sends no request.
+    ///
+    /// # Errors
+    /// When its credentials cannot be read.
+    pub(crate) fn open_backup_remote(&self) -> Result<Option<Storage>, ConfigError> {
+        let backup = self.raw.backup.as_ref();
+        let remote = backup.and_then(|backup| backup.remote.as_ref());
+        let opened = remote.map(|remote| self.open_location(remote, &REMOTE_KEYS));
+        opened.transpose()
     }
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raftpool_api::typed::trimmed;
 
+use super::backup::REMOTE_KEYS;
 use super::coins::in_section;
 use super::sections::{RawConfig, require};
 use super::{ConfigError, StratumSection, WalletSection};
@@ -41,8 +42,21 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
     if let Some(trust) = &mut raw.notices.trust {
         resolve("notifications.ca_file", trust)?;
     }
+    if let Some(directory) = &mut raw.archive.directory {
+        resolve("archive.directory", directory)?;
+    }
+    if let Some(remote) = &mut raw.archive.remote {
+        for (key, path) in remote.paths_mut(&super::archive::REMOTE_KEYS) {
+            resolve(key, path)?;
+        }
+    }
     if let Some(backup) = &mut raw.backup {
         resolve("backup.directory", &mut backup.directory)?;
+        if let Some(remote) = &mut backup.remote {
+            for (key, path) in remote.paths_mut(&REMOTE_KEYS) {
+                resolve(key, path)?;
+            }
+        }
     }
     if let Some(cluster) = &mut raw.cluster {
         resolve("cluster.certificates", &mut cluster.certificates)?;

@@ -1,4 +1,5 @@
-//! The files with the keys of the accounts and the credentials of notices. No error quotes from one.
+//! The files with the keys of the accounts and the credentials of other services. No error quotes
+//! from one.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -6,6 +7,7 @@ use std::path::{Path, PathBuf};
 use raftpool_api::typed::trimmed;
 
 use super::ConfigError;
+use super::backup::REMOTE_KEYS;
 use super::faults::READABLE_BY_ALL;
 use super::sections::{RawConfig, require};
 use super::text::decode;
@@ -51,6 +53,10 @@ impl RawConfig {
         if let Some(accounts) = &mut self.accounts {
             files.push(("accounts.key_file", &mut accounts.key_file));
         }
+        let remote = self.backup.as_mut().and_then(|it| it.remote.as_mut());
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
+        let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));
         files
     }
 

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::ConfigError;
 use super::accounts::{AccountsSection, PanelSection};
 use super::api::ApiSection;
+use super::archive::ArchiveSection;
 use super::backup::BackupSection;
 use super::cluster::{ClusterSection, StorageSection};
 use super::coins::{CoinConfig, CoinSections};
@@ -66,6 +67,9 @@ pub struct RawConfig {
     pub health: HealthSection,
     /// Automatic ledger backups. Without this section, the node creates no backups.
     pub backup: Option<BackupSection>,
+    /// The archive of history that is older than `settings.history_days`.
+    #[serde(default)]
+    pub archive: ArchiveSection,
     /// The price feed for fiat values. Use the same settings on every voter. Without this section,
     /// the node contacts no price source.
     pub price: Option<PriceSection>,
@@ -364,6 +368,7 @@ impl RawConfig {
             cluster.check()?;
         }
         self.storage.check()?;
+        self.archive.check()?;
         if let Some(backup) = &self.backup {
             backup.check()?;
         }

@@ -22,7 +22,14 @@ const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
 
 /// What matters also while a node runs.
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
-    vec![space(&existing(&config.raw.node.data_directory))]
+    let mut findings = vec![space(&existing(&config.raw.node.data_directory))];
+    if let Some(backup) = &config.raw.backup {
+        findings.push(Finding {
+            subject: "backup space".into(),
+            ..space(&existing(&backup.directory))
+        });
+    }
+    findings
 }
 
 /// What would keep a node from starting well. One that runs has limits of its own, not those of this

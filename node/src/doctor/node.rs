@@ -7,6 +7,7 @@ use raftpool_api::{At, paths};
 
 use super::finding::{Finding, chain_of};
 use crate::admin_client::{AdminClient, is_not_running, is_unreadable};
+use crate::disk::forecast_text;
 use crate::node::KEY_FAULT;
 use crate::pool_coin::PoolCoin;
 
@@ -80,6 +81,7 @@ fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
         findings.extend(status.problems.iter().map(of_problem));
     }
     findings.extend(of_capacity(status));
+    findings.extend(of_disks(status));
     if status.health == Health::Healthy {
         let nodes = status.nodes.len();
         findings.push(Finding::fine(
@@ -102,6 +104,17 @@ fn of_capacity(status: &ClusterStatus) -> Option<Finding> {
         gauges.share_interval_ms? as f64 / 1_000.0
     );
     Some(Finding::fine("verification", seen))
+}
+
+/// A forecast that is too short is also among the cluster's findings.
+fn of_disks(status: &ClusterStatus) -> Vec<Finding> {
+    let own = status.nodes.iter().filter(|node| node.id == status.node_id);
+    let vitals = own.filter_map(|node| node.vitals.as_ref());
+    let forecasts = vitals.flat_map(|vitals| vitals.gauges.disks_full_in_ms());
+    let texts = forecasts.map(|(disk, left_ms)| forecast_text(disk, left_ms));
+    texts
+        .map(|text| Finding::fine("disk forecast", text))
+        .collect()
 }
 
 fn of_finding(finding: &HealthFinding) -> Finding {

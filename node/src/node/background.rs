@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::accounts::{NodeAccounts, Notifier, handover};
 use super::cluster_admin::ClusterAdmin;
+use super::disk_watch::DiskWatch;
 use super::health_watch::HealthWatch;
 use super::price::PriceFeed;
 use super::timekeeper::Timekeeper;
@@ -47,7 +48,9 @@ impl Background {
             registry,
         )?;
         let health = HealthWatch::new(admin.clone(), drain, seen.clone())?;
+        let disks = DiskWatch::new(config, registry)?;
         let directory = config.raw.node.data_directory.clone();
+        let archive = seen.archive.get().cloned();
         let coins = admin.coins.clone();
         let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
@@ -66,8 +69,11 @@ impl Background {
             });
         }
         tasks.spawn(lookout.run(stop.clone()));
+        if let Some(archive) = archive {
+            tasks.spawn(archive.run(raft.clone(), stop.clone()));
+        }
         let handover = handover::run(raft.clone(), admin.control(&coins[0]), fit.clone());
-        let endless = async { tokio::join!(time.run(), health.run(), handover) };
+        let endless = async { tokio::join!(time.run(), health.run(), disks.run(), handover) };
         let endless = stop.clone().run_until_cancelled_owned(endless);
         tasks.spawn(async move {
             endless.await;

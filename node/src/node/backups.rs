@@ -14,11 +14,12 @@ use raftpool_api::{BackupControl, BackupMade};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
-use raftpool_store::{BackupRequest, list_backups};
+use raftpool_store::{Attachment, BackupRequest, list_backups};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
 use crate::system::now_ms;
 use crate::words::chain_of;
@@ -33,6 +34,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(300);
 pub(super) struct Backups {
     raft: Arc<RaftNode>,
     section: Option<BackupSection>,
+    attachments: Vec<Attachment>,
     newest_timestamp: IntGauge,
     newest_bytes: IntGauge,
     failures: IntCounter,
@@ -63,8 +65,7 @@ impl Backups {
         let backups = Self::new(raft.clone(), config, registry)?;
         let backups = Arc::new(backups);
         let section = backups.section.clone();
-        let command = section.as_ref().map(|section| section.copy_command.clone());
-        let carrier = Carrier::new(command.unwrap_or_default(), registry)?;
+        let carrier = Carrier::new(config, raft.identity(), registry)?;
         let carrying = carrier.run(backups.newest.subscribe());
         let run = |section| {
             let clock = tokio::spawn(backups.clone().run(section));
@@ -114,6 +115,7 @@ impl Backups {
         Ok(Self {
             raft,
             section,
+            attachments: attachments(config),
             newest_timestamp,
             newest_bytes,
             failures,
@@ -175,6 +177,7 @@ impl Backups {
             made_at_ms: now_ms(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             kept_max: section.keep as usize,
+            attachments: self.attachments.clone(),
         };
         let made = self.raft.back_up(request).await;
         let made = made.map(|found| (found.name(), found.path, found.info));

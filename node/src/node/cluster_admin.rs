@@ -102,6 +102,14 @@ impl ClusterAdmin {
                 let message = encode(respond_for(own, from_node, request).await?);
                 Response::Coin(CoinMessage { coin, message })
             }
+            Request::Archive(request) => {
+                let archive = self.reporter.seen.archive.get();
+                let holdings = archive
+                    .ok_or("this node is still starting")?
+                    .holdings
+                    .clone();
+                Response::Archive(holdings.respond(request).await)
+            }
             Request::SiteCertificate(request) => {
                 let shared = self.certificate().cloned();
                 let shared = shared.ok_or("this node has no [api.tls.acme] section")?;

@@ -202,7 +202,8 @@ impl Reporter {
             ),
             (KEY_FAULT, self.seen.fit.borrow().trouble.clone()),
         ];
-        let errors = errors.into_iter();
+        let of_archive = self.seen.archive.get().map(|archive| archive.faults());
+        let errors = errors.into_iter().chain(of_archive.into_iter().flatten());
         errors
             .filter_map(|(kind, error)| Some(fault(kind, &error?)))
             .collect()

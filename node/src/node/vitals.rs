@@ -18,6 +18,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
 use super::accounts::keys::KeyFit;
+use super::archive::NodeArchive;
 use super::coin::NodeCoins;
 use crate::disk::{Level, Space};
 
@@ -33,6 +34,7 @@ pub(super) struct Seen {
     /// How far the host's clock is ahead of the trusted time, once that has lasted.
     pub(super) clock_offset_ms: Mutex<Option<i64>>,
     pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
+    pub(super) archive: OnceLock<Arc<NodeArchive>>,
 }
 
 /// The longest share interval of any node. It is kept for as long as a silence that began under it can last.

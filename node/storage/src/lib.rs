@@ -1,1 +1,269 @@
-//! Storage.
+//! Object storage in a directory or an S3-compatible bucket, behind one interface.
+//!
+//! A write is atomic and durable: an object is either absent or complete. Every request to a bucket
+//! has a deadline, and errors distinguish a missing object from storage that is unreachable or
+//! denies access. Credentials are always passed in; the environment and instance metadata services
+//! are never consulted. Operations on a directory have no deadline, because a blocked system call
+//! cannot be cancelled.
+
+#![forbid(unsafe_code)]
+
+mod bucket;
+mod directory;
+mod error;
+#[cfg(test)]
+mod tests;
+mod transport;
+
+use std::fmt;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use futures_util::stream::BoxStream;
+use tokio::io::AsyncWriteExt;
+
+pub use bucket::Bucket;
+use bucket::BucketClient;
+use directory::{Directory, Draft, blocking};
+pub use error::StorageError;
+
+/// Largest object or range that is read into memory.
+const MEMORY_BYTES_MAX: usize = 256 << 20;
+/// Most objects in one listing.
+const OBJECTS_MAX: usize = 1_000_000;
+
+type Chunks = BoxStream<'static, Result<Bytes, StorageError>>;
+
+/// A directory or a bucket. Clones share their connections.
+#[derive(Debug, Clone)]
+pub struct Storage(Backend);
+
+#[derive(Debug, Clone)]
+enum Backend {
+    Directory(Directory),
+    Bucket(BucketClient),
+}
+
+/// The metadata of a stored object.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Object {
+    /// Its key, relative to the directory or the bucket's prefix.
+    pub key: String,
+    /// Its size.
+    pub size_bytes: u64,
+    /// Changes when the object is overwritten with other content. Servers may format it differently
+    /// for [`Storage::head`] and [`Storage::list`].
+    pub version: String,
+}
+
+/// Whether `text` is a valid key: segments of ASCII letters, digits and `._-=`, joined by `/`.
+/// A segment cannot begin with a dot, which excludes `..` and temporary files.
+pub fn is_key(text: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
+    text.split('/').all(|segment| {
+        !segment.is_empty() && !segment.starts_with('.') && segment.bytes().all(is_allowed)
+    })
+}
+
+impl Storage {
+    /// Storage in a directory, which the first write creates.
+    pub fn directory(root: impl Into<PathBuf>) -> Self {
+        Self(Backend::Directory(Directory { root: root.into() }))
+    }
+
+    /// Storage in a bucket. Sends no request, but may block to read the system's CA certificates.
+    ///
+    /// # Errors
+    /// When the settings are invalid.
+    pub fn bucket(bucket: &Bucket) -> Result<Self, StorageError> {
+        BucketClient::new(bucket).map(|client| Self(Backend::Bucket(client)))
+    }
+
+    /// The directory in which each key is a relative path; `None` for a bucket.
+    pub fn local_directory(&self) -> Option<&Path> {
+        match &self.0 {
+            Backend::Directory(directory) => Some(&directory.root),
+            Backend::Bucket(_) => None,
+        }
+    }
+
+    /// Creates or replaces an object.
+    ///
+    /// # Errors
+    /// See [`StorageError`]; the write may have taken effect nevertheless.
+    pub async fn put(&self, key: &str, content: Bytes) -> Result<(), StorageError> {
+        match self.backend_for(key)? {
+            Backend::Directory(directory) => {
+                directory.put(key, std::io::Cursor::new(content)).await
+            }
+            Backend::Bucket(bucket) => bucket.put(key, content).await,
+        }
+    }
+
+    /// Creates or replaces an object with the content of a file of any size.
+    ///
+    /// # Errors
+    /// See [`StorageError`]; the write may have taken effect nevertheless.
+    pub async fn put_file(&self, key: &str, file: &Path) -> Result<(), StorageError> {
+        let backend = self.backend_for(key)?;
+        let source = tokio::fs::File::open(file).await;
+        let source = source.map_err(StorageError::file(file))?;
+        match backend {
+            Backend::Directory(directory) => directory.put(key, source.into_std().await).await,
+            Backend::Bucket(bucket) => bucket.put_file(key, source, file).await,
+        }
+    }
+
+    /// Reads an object of at most 256 MiB.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn get(&self, key: &str) -> Result<Bytes, StorageError> {
+        self.collect(key, None).await
+    }
+
+    /// Reads at most 256 MiB of an object. The range must begin inside the object, and is cut off at
+    /// its end.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn get_range(&self, key: &str, range: Range<u64>) -> Result<Bytes, StorageError> {
+        if range.is_empty() {
+            let problem = format!("invalid range {range:?} of {key}: expected at least one byte");
+            return Err(StorageError::Invalid { problem });
+        }
+        self.collect(key, Some(range)).await
+    }
+
+    /// Writes an object to a private file, atomically and durably, and creates the file's directory.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn get_to_file(&self, key: &str, file: &Path) -> Result<(), StorageError> {
+        let failed = StorageError::file(file);
+        let mut chunks = self.chunks(key, None).await?;
+        let path = file.to_owned();
+        let draft = blocking(move || Draft::create(path)).await;
+        let draft = draft.map_err(failed)?;
+        let mut target = tokio::fs::File::from_std(draft.file().try_clone().map_err(failed)?);
+        while let Some(chunk) = chunks.try_next().await? {
+            target.write_all(&chunk).await.map_err(failed)?;
+        }
+        target.flush().await.map_err(failed)?;
+        blocking(move || draft.commit()).await.map_err(failed)
+    }
+
+    /// Passes an object of any size to `each`, in order.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn read(
+        &self,
+        key: &str,
+        mut each: impl FnMut(&[u8]) + Send,
+    ) -> Result<(), StorageError> {
+        let mut chunks = self.chunks(key, None).await?;
+        while let Some(chunk) = chunks.try_next().await? {
+            each(&chunk);
+        }
+        Ok(())
+    }
+
+    /// Reads the metadata of an object.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn head(&self, key: &str) -> Result<Object, StorageError> {
+        match self.backend_for(key)? {
+            Backend::Directory(directory) => directory.head(key).await,
+            Backend::Bucket(bucket) => bucket.head(key).await,
+        }
+    }
+
+    /// Lists the objects whose keys begin with `prefix` and a slash, or all objects if `prefix` is
+    /// empty, sorted by key.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
+        let backend = match prefix {
+            "" => &self.0,
+            _ => self.backend_for(prefix)?,
+        };
+        let mut objects = match backend {
+            Backend::Directory(directory) => directory.list(prefix).await?,
+            Backend::Bucket(bucket) => bucket.list(prefix).await?,
+        };
+        if objects.len() > OBJECTS_MAX {
+            return Err(self.too_large(prefix));
+        }
+        objects.sort_by(|a, b| a.key.cmp(&b.key));
+        Ok(objects)
+    }
+
+    /// Deletes an object, which may already be missing.
+    ///
+    /// # Errors
+    /// See [`StorageError`].
+    pub async fn delete(&self, key: &str) -> Result<(), StorageError> {
+        let deleted = match self.backend_for(key)? {
+            Backend::Directory(directory) => directory.delete(key).await,
+            Backend::Bucket(bucket) => bucket.delete(key).await,
+        };
+        match deleted {
+            Err(error) if error.is_missing() => Ok(()),
+            other => other,
+        }
+    }
+
+    async fn collect(&self, key: &str, range: Option<Range<u64>>) -> Result<Bytes, StorageError> {
+        let mut chunks = self.chunks(key, range).await?;
+        let mut content = Vec::new();
+        while let Some(chunk) = chunks.try_next().await? {
+            if content.len() + chunk.len() > MEMORY_BYTES_MAX {
+                return Err(self.too_large(key));
+            }
+            content.extend_from_slice(&chunk);
+        }
+        Ok(content.into())
+    }
+
+    async fn chunks(&self, key: &str, range: Option<Range<u64>>) -> Result<Chunks, StorageError> {
+        match self.backend_for(key)? {
+            Backend::Directory(directory) => directory.chunks(key, range).await,
+            Backend::Bucket(bucket) => bucket.chunks(key, range).await,
+        }
+    }
+
+    fn backend_for(&self, key: &str) -> Result<&Backend, StorageError> {
+        if !is_key(key) {
+            let problem = format!("invalid key {key:?}: expected a relative path of plain names");
+            return Err(StorageError::Invalid { problem });
+        }
+        Ok(&self.0)
+    }
+
+    fn too_large(&self, key: &str) -> StorageError {
+        let object = format!("{self}/{key}");
+        StorageError::TooLarge { object }
+    }
+}
+
+impl fmt::Display for Storage {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Backend::Directory(directory) => write!(formatter, "{}", directory.root.display()),
+            Backend::Bucket(bucket) => formatter.write_str(&bucket.name),
+        }
+    }
+}
+
+/// Joins two parts of a key, either of which may be empty.
+fn joined(prefix: &str, rest: &str) -> String {
+    match prefix.is_empty() || rest.is_empty() {
+        true => format!("{prefix}{rest}"),
+        false => format!("{prefix}/{rest}"),
+    }
+}

@@ -22,11 +22,33 @@ impl Member {
         &self,
         work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
     ) -> Result<()> {
+        self.run_inside(false, work).await
+    }
+
+    /// The same for the only member, but on a new and empty ledger, whose time can begin in the past.
+    ///
+    /// # Errors
+    /// As [`Member::stand_in`].
+    pub async fn start_over(
+        &self,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
+        self.run_inside(true, work).await
+    }
+
+    async fn run_inside(
+        &self,
+        is_anew: bool,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
         ensure!(self.process.stop().await, "node {} ended badly", self.id);
         let file = Config::load(&self.process.config_file(), [])?;
         let section = file.raw.cluster.context("it runs alone")?;
         let directory = self.data_directory();
         let identity = stored_identity(&directory)?.context("it has no data")?;
+        if is_anew {
+            std::fs::remove_dir_all(&directory)?;
+        }
         let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
         let node = RaftNode::start(RaftNodeConfig {
             instance: rand::random(),
@@ -42,6 +64,9 @@ impl Member {
             ..RaftNodeConfig::new(directory, identity, on_fatal)
         })
         .await?;
+        if is_anew {
+            node.found_cluster().await?;
+        }
         let is_current = || async { Ok(Some(node.linearize().await?)) };
         wait::until("the stand-in has caught up", DEADLINE, is_current).await?;
         let done = work(node.clone()).await;

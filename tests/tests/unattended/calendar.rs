@@ -94,8 +94,12 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
     wait::until("only the lost node is a problem", DEADLINE, || async {
         let status = status(node)?;
         let findings = status["findings"].as_array().context("findings")?.iter();
-        let problems =
-            findings.filter(|it| it["severity"] != "info" && it["runbook"] != "BackupOld");
+        // Other tests fill the same disk, which looks like growth while days pass in seconds.
+        let problems = findings.filter(|it| {
+            it["severity"] != "info"
+                && it["runbook"] != "BackupOld"
+                && it["runbook"] != "DiskFillingUp"
+        });
         let problems: Vec<_> = problems.map(|it| &it["key"]).collect();
         ensure!(problems == ["1/NodeDown"], "{}", status["problems"]);
         Ok(Some(()))

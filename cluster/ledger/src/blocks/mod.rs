@@ -116,7 +116,7 @@ fn forget_old_weights(books: &mut Draft<'_>, newest: u64) -> Result<(), Stop> {
         return Ok(());
     };
     match books.get(&key::block(old))? {
-        Some(block) if is_done(&block) => weights::forget(books, old),
+        Some(block) if is_done(&block) => weights::expire(books, &block),
         _ => Ok(()),
     }
 }

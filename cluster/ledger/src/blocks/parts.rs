@@ -33,7 +33,7 @@ impl LedgerView<'_> {
     /// in order of address, and without those who would get nothing.
     ///
     /// Empty for an orphaned block, for one of PPS or FPPS, and for an old settled one whose
-    /// weights are gone ([`weights::BLOCKS_KEPT`]).
+    /// weights were dropped before there was an archive ([`weights::BLOCKS_KEPT`]).
     pub fn block_shares(&self, hash: &[u8; 32], amount_atomic: u64) -> Result<Vec<(String, u64)>> {
         let parts = self.block_parts(hash, amount_atomic, None, usize::MAX)?;
         let parts = parts.into_iter().filter(|part| part.amount_atomic > 0);
@@ -85,7 +85,7 @@ impl LedgerView<'_> {
     ) -> Result<Vec<BlockPart>> {
         let total = weights::total(block)?;
         let mut parts = Vec::new();
-        weights::each_weight(self.state, block.number, |(miner_number, weight)| {
+        let add = |(miner_number, weight): weights::Weight| -> Result<()> {
             if miner_number >= first && parts.len() < limit {
                 parts.push(BlockPart {
                     miner_number,
@@ -95,7 +95,13 @@ impl LedgerView<'_> {
                 });
             }
             Ok(())
-        })?;
+        };
+        if block.weights_segment == 0 {
+            weights::each_weight(self.state, block.number, add)?;
+        } else {
+            let archived = self.archived_weights(block, first, limit)?;
+            archived.into_iter().try_for_each(add)?;
+        }
         Ok(parts)
     }
 
@@ -153,7 +159,16 @@ impl LedgerView<'_> {
     /// The record of a block's frozen weights that has the one of a miner, if there is one: what comes
     /// before its first miner, or lies between its last one and `miner_number`, is in no record.
     pub fn weights_around(&self, block: u64, miner_number: u64) -> Result<Option<FrozenWeights>> {
-        weights::around(self.state, block, miner_number)
+        if let Some(stored) = weights::around(self.state, block, miner_number)? {
+            return Ok(Some(stored));
+        }
+        let block = self.load(key::block(block))?.unwrap_or_default();
+        if block.weights_segment == 0 {
+            return Ok(None);
+        }
+        let next = self.archived_weights(&block, miner_number, 1)?.pop();
+        let own = next.filter(|(miner, _)| *miner == miner_number);
+        Ok(own.map(FrozenWeights::single))
     }
 
     /// What a PPLNS block of `amount_atomic` would pay one miner if it were found now.

@@ -291,7 +291,7 @@ pub(crate) fn close(
 fn forget_if_old(books: &mut Draft<'_>, block: &row::Block, newest: u64) -> Result<(), Stop> {
     let is_old = block.number.saturating_add(BLOCKS_KEPT) <= newest;
     match is_old && is_done(block) {
-        true => weights::forget(books, block.number),
+        true => weights::expire(books, block),
         false => Ok(()),
     }
 }

@@ -126,7 +126,8 @@ fn check_weights(scan: &mut Scan<'_>, block: &row::Block, newest: u64) -> Result
         _ => false,
     };
     let is_old = is_done(block) && block.number + BLOCKS_KEPT <= newest;
-    let expected = match is_given_away || is_old {
+    let is_gone = block.weights_segment > 0 || (is_old && !block.awaits_archive);
+    let expected = match is_given_away || is_gone {
         true => 0,
         false => weights::total(block)?,
     };

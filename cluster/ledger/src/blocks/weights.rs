@@ -9,13 +9,15 @@ use raftpool_proto::ledger as row;
 
 use crate::draft::Draft;
 use crate::invariant::broken;
-use crate::record::{damaged, each, page, wide};
+use crate::record::{damaged, each, keys, page, wide};
 use crate::state::Direction;
 use crate::stop::Stop;
+use crate::version::is_finalized;
+use crate::version::known::ARCHIVE_VERSION;
 use crate::{StateError, StateRead, key};
 
-/// Blocks whose weights are kept after they are final, counted in newer blocks, so that miners
-/// can check what they got. What they got stays in the journal for ever.
+/// For how many newer blocks the weights of an orphaned block are kept. Before version 10 of the commands
+/// this also applies to settled blocks; since then, their weights wait for the archive.
 pub const BLOCKS_KEPT: u64 = 10_000;
 
 /// Miners in one record of weights, and so in one step of handing a block out.
@@ -122,8 +124,7 @@ pub(crate) fn each_weight(
 
 /// A record of a block's frozen weights: those of up to [`MINERS_PER_STEP`] miners.
 ///
-/// It never changes, and is forgotten when [`BLOCKS_KEPT`] newer blocks are found, or when its block is
-/// given up for good.
+/// It never changes. A record from the archive has only the miner that was asked for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FrozenWeights {
     /// In order.
@@ -140,6 +141,13 @@ impl FrozenWeights {
                 scores: row.scores,
             }),
             false => Err(damaged("weights")),
+        }
+    }
+
+    pub(crate) fn single((miner, weight): Weight) -> Self {
+        Self {
+            miners: vec![miner],
+            scores: weight.to_be_bytes().to_vec(),
         }
     }
 
@@ -184,6 +192,23 @@ pub(crate) fn of_miner(state: &dyn StateRead, number: u64, miner: u64) -> Result
 /// Forgets the weights of a block.
 pub(crate) fn forget(books: &mut Draft<'_>, number: u64) -> Result<(), Stop> {
     books.delete_all(key::block_weights_from(number, 0))?;
+    Ok(())
+}
+
+/// Forgets the weights of a final block that has [`BLOCKS_KEPT`] newer ones, unless they prove a payment
+/// and the archive will take them.
+pub(crate) fn expire(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
+    let is_settled = matches!(block.end, Some(row::block::End::Settled(_)));
+    if !is_settled || !is_finalized(books, ARCHIVE_VERSION)? {
+        return forget(books, block.number);
+    }
+    if !keys(books.state(), key::block_weights_from(block.number, 0), 1)?.is_empty() {
+        let block = row::Block {
+            awaits_archive: true,
+            ..block.clone()
+        };
+        books.put(key::block(block.number), &block);
+    }
     Ok(())
 }
 

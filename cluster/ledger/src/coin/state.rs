@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 
 use super::CoinId;
+use crate::archive::Archive;
 use crate::key::{coin_of, is_per_coin, set_coin};
 use crate::state::{Changes, Direction, Visit};
 use crate::{StateError, StateRead};
@@ -69,6 +70,10 @@ fn with_prefix(key: &[u8], prefix: CoinId) -> Vec<u8> {
 impl StateRead for CoinState<'_> {
     fn coin(&self) -> CoinId {
         self.coin
+    }
+
+    fn archive(&self) -> Option<&dyn Archive> {
+        self.base.archive()
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {

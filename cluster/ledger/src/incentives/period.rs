@@ -18,6 +18,19 @@ pub const fn start_ms(day: u64) -> u64 {
     day.saturating_mul(DAY_MS)
 }
 
+/// The date of a day; `None` beyond the calendar's last year.
+pub fn date_of(day: u64) -> Option<Date> {
+    let julian = i32::try_from(day.checked_add(EPOCH_JULIAN_DAY)?).ok()?;
+    Date::from_julian_day(julian).ok()
+}
+
+/// The first day of a year; `None` before 1970 and beyond the calendar's last year.
+pub fn first_day_of_year(year: u64) -> Option<u64> {
+    let date = Date::from_ordinal_date(i32::try_from(year).ok()?, 1).ok()?;
+    let julian = u64::try_from(date.to_julian_day()).ok()?;
+    julian.checked_sub(EPOCH_JULIAN_DAY)
+}
+
 /// Days in a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Period {
@@ -59,7 +72,7 @@ impl Period {
 
 /// The days of its month before a day, and all of them.
 fn place_in_month(day: u64) -> Option<(u64, u64)> {
-    let date = Date::from_julian_day(i32::try_from(day + EPOCH_JULIAN_DAY).ok()?).ok()?;
+    let date = date_of(day)?;
     let days = date.month().length(date.year());
     Some((u64::from(date.day() - 1), u64::from(days)))
 }

@@ -1,6 +1,6 @@
 //! What a day's fees of a miner come to: its rebate, the parts of referrer and pot, and the pool's rest.
 
-use raftpool_proto::ledger::{Credit, CreditHead, Fees};
+use raftpool_proto::ledger::{Credit, CreditHead, Fees, Party};
 
 use super::rules::{pot_bps, rebate_bps};
 use super::standing::{Days, Member};
@@ -13,6 +13,8 @@ use crate::miners::OpenMiner;
 use crate::payouts::recovery;
 use crate::record::damaged;
 use crate::stop::Stop;
+use crate::version::is_finalized;
+use crate::version::known::ARCHIVE_VERSION;
 
 /// Credits a day to addresses that are counted together.
 pub(super) fn pay(
@@ -40,6 +42,11 @@ pub(super) fn pay(
             let left_atomic = share_out(books, rules, &mut open, &mut credit)?;
             note_rest(run, &fees, left_atomic)?;
             books.put(key::credit(open.miner.number, day), &credit);
+            // Accounts change, so only this record tells later whose work the rebate rested on.
+            if party.len() > 1 && is_finalized(books, ARCHIVE_VERSION)? {
+                let miners = party.iter().map(|member| member.miner.number).collect();
+                books.put(key::credit_party(open.miner.number, day), &Party { miners });
+            }
         }
         books.close_miner(open)?;
     }

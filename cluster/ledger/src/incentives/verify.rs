@@ -49,7 +49,19 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
         }
         Ok(())
     })?;
-    check_credits(scan, due, &mut paid)?;
+    let mut pruned_due = 0_i128;
+    scan.each(key::credit_summaries(), |key, summary| {
+        let day = key::number_after_kind(key).unwrap_or_default();
+        for (kind, amount) in summary.entries_atomic {
+            booked.add(day, EntryKind::try_from(kind).unwrap_or_default(), amount);
+        }
+        paid.add(day, EntryKind::RebatesPaid, summary.rebates_atomic);
+        paid.add(day, EntryKind::CommissionsPaid, summary.commissions_atomic);
+        pruned_due += i128::from(summary.to_referrers_atomic);
+        pruned_due -= i128::from(summary.commissions_atomic);
+        Ok(())
+    })?;
+    check_credits(scan, due - pruned_due, &mut paid)?;
     check_bonuses(scan, &mut paid)?;
     scan.check_equal("L14", || "credits by day".into(), booked, paid);
     check_referrers(scan)

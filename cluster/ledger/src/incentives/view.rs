@@ -107,13 +107,36 @@ impl LedgerView<'_> {
 
     /// What came of a miner's days, newest first, before the day `before`.
     pub fn credits(&self, address: &str, before: Option<u64>, limit: usize) -> Result<Vec<Credit>> {
-        let range = key::credits_below(self.number_of(address)?, before);
-        self.page_back(range, limit, |_, credit| Ok(credit))
+        let (miner, before) = (self.number_of(address)?, before.unwrap_or(u64::MAX));
+        let end_day = self.boundary()?.end_day;
+        let recent = key::credits_between(miner, end_day, before);
+        let mut credits = self.page_back(recent, limit, |_, credit| Ok(credit))?;
+        let old = self.archived_credits(miner, 0..before.min(end_day), limit - credits.len())?;
+        credits.extend(old.into_iter().map(|(credit, _)| credit));
+        Ok(credits)
     }
 
     /// What came of one day for the miner of a number.
     pub fn credit(&self, miner_number: u64, day: u64) -> Result<Option<Credit>> {
-        self.load(key::credit(miner_number, day))
+        if day >= self.boundary()?.end_day {
+            return self.load(key::credit(miner_number, day));
+        }
+        let old = self.archived_credits(miner_number, day..day + 1, 1)?.pop();
+        Ok(old.map(|(credit, _)| credit))
+    }
+
+    /// The addresses whose work was counted together for a miner's credit. Empty if it was counted alone,
+    /// or before version 10 of the commands.
+    pub fn credit_party(&self, address: &str, day: u64) -> Result<Vec<String>> {
+        let miner = self.number_of(address)?;
+        let party = if day >= self.boundary()?.end_day {
+            let party = self.load(key::credit_party(miner, day))?;
+            party.unwrap_or_default().miners
+        } else {
+            let old = self.archived_credits(miner, day..day + 1, 1)?.pop();
+            old.unwrap_or_default().1
+        };
+        party.into_iter().map(|it| self.address_of(it)).collect()
     }
 
     /// The code of a user, and what came of it in this view's coin.

@@ -11,8 +11,7 @@ use crate::command::{Account, Scheme};
 use crate::incentives::day_of;
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, each};
-use crate::state::Direction;
+use crate::record::damaged;
 
 /// What the pool earned and spent in a period.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -63,9 +62,8 @@ impl LedgerView<'_> {
         let Some(first) = self.first_entry_since(since_ms)? else {
             return Ok(page);
         };
-        let range = key::journal_entries_from(first.max(from_index));
         let (mut count, mut last_index) = (0, 0);
-        each(self.state, range, Direction::Ascending, |_, entry| {
+        self.each_entry(first.max(from_index), None, |entry| {
             if count >= entries_max && entry.index != last_index {
                 page.next_index = Some(entry.index);
                 return Ok(ControlFlow::Break(()));

@@ -1,14 +1,16 @@
 //! The journal against the accounts, against every miner, and against what finds its entries.
 //!
-//! It grows for ever, so nothing is kept of it but sums.
+//! Nothing is kept of it but sums. They start from the summaries of what was pruned, or from a checkpoint.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{self as row, EntryKind};
 
+use super::PAID_HOUR_MS;
+use super::view::EntryPlace;
 use crate::accounts::MINERS_ACCOUNTS;
-use crate::key::{self, Range};
+use crate::key::{self, Key, Range};
 use crate::record::{damaged, each, each_key};
 use crate::scan::Scan;
 use crate::state::Direction;
@@ -16,13 +18,36 @@ use crate::{StateError, StateRead};
 
 type Amounts = BTreeMap<i32, i128>;
 
-pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
-    let mut found = Found::default();
-    let (state, range) = (scan.state, key::journal_entries_from(0));
-    each(state, range, Direction::Ascending, |key, entry| {
+/// Returns the sums of the entries that can no longer change, and how many entries it read.
+pub(crate) fn check(
+    scan: &mut Scan<'_>,
+    accounts: &row::Accounts,
+    checkpoint: Option<&row::JournalSums>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(row::JournalSums, u64), StateError> {
+    let (head, archive) = (scan.load(key::head())?, scan.load(key::archive_head())?);
+    let pruned_end = archive.boundary.unwrap_or_default().end_index;
+    let closed_end = first_growing_index(scan, &head)?;
+    let checkpoint = checkpoint.filter(|it| (pruned_end..=closed_end).contains(&it.end_index));
+    let mut found = match checkpoint {
+        Some(sums) => Found::resumed(sums),
+        None => Found::pruned(scan, &archive)?,
+    };
+    let (mut first, mut closed, mut count): (Option<EntryPlace>, _, u64) = (None, None, 0);
+    let entries = key::journal_entries_from(checkpoint.map_or(0, |sums| sums.end_index));
+    let state = scan.state;
+    each(state, entries, Direction::Ascending, |key, entry| {
+        let (start, _) = *first.get_or_insert((entry.index, entry.kind()));
+        let total = head.index.saturating_sub(start);
+        progress(entry.index.saturating_sub(start), total);
+        if closed.is_none() && entry.index >= closed_end {
+            closed = Some(found.sums_below(closed_end));
+        }
+        count += 1;
         check_entry(scan, key, &entry, &mut found)?;
         Ok(ControlFlow::Continue(()))
     })?;
+    let closed = closed.unwrap_or_else(|| found.sums_below(closed_end));
     let kept = accounts.amounts.iter();
     let kept = kept.map(|(account, amount)| (*account, i128::from(*amount)));
     scan.check_equal(
@@ -32,19 +57,46 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
         without_zeros(found.sums),
     );
     check_miners(scan, found.of_miners)?;
-    let by_miner = Marks::of(state, key::statements())?;
-    let by_block = Marks::of(state, key::journals_of_blocks())?;
-    let by_payout = Marks::of(state, key::journals_of_payouts())?;
-    let by_time = Marks::of(state, key::journal_times_from(0))?;
-    for (what, marks, expected) in [
-        ("journal index by miner", by_miner, found.by_miner),
-        ("journal index by block", by_block, found.by_block),
-        ("journal index by payout", by_payout, found.by_payout),
-        ("journal index by time", by_time, found.by_time),
-    ] {
-        scan.check_equal("L10", || what.into(), marks, expected);
+    let pruned_end = (pruned_end, EntryKind::EntryUnspecified);
+    let present = match found.looked_up {
+        Some(present) => present,
+        None => all_marks(state, first.unwrap_or(pruned_end).min(pruned_end))?,
+    };
+    for ((index, present), expected) in INDEXES.into_iter().zip(present).zip(found.marks) {
+        let what = || format!("journal index by {index}");
+        scan.check_equal("L10", what, present, expected);
     }
-    Ok(())
+    Ok((closed, count))
+}
+
+/// The log index of the oldest entry that can still grow, or that of the next command.
+fn first_growing_index(scan: &Scan<'_>, head: &row::Head) -> Result<u64, StateError> {
+    let hours = [scan.load(key::paid_hour())?, scan.load(key::debt_hour())?];
+    let is_running = |it: &row::PaidHour| it.index > 0 && it.hour >= head.time_ms / PAID_HOUR_MS;
+    let growing = hours.into_iter().filter(is_running).map(|it| it.index);
+    Ok(growing.min().unwrap_or(head.index + 1))
+}
+
+/// The indexes of the journal, in the order of [`Index`].
+const INDEXES: [&str; 4] = ["miner", "block", "payout", "time"];
+
+#[derive(Clone, Copy)]
+enum Index {
+    Miner,
+    Block,
+    Payout,
+    Time,
+}
+
+/// The keys by block and by payout outlive their entries, which precede `first_stored`.
+fn all_marks(state: &dyn StateRead, first_stored: EntryPlace) -> Result<[Marks; 4], StateError> {
+    let is_stored = |key: &[u8]| key::entry_at_end(key).is_none_or(|it| it >= first_stored);
+    Ok([
+        Marks::of(state, key::statements(), |_| true)?,
+        Marks::of(state, key::journals_of_blocks(), is_stored)?,
+        Marks::of(state, key::journals_of_payouts(), is_stored)?,
+        Marks::of(state, key::journal_times_from(0), |_| true)?,
+    ])
 }
 
 /// What the entries add up to, and the keys that must find them.
@@ -52,12 +104,72 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
 struct Found {
     sums: Amounts,
     of_miners: BTreeMap<u64, Amounts>,
-    by_miner: Marks,
-    by_block: Marks,
-    by_payout: Marks,
-    by_time: Marks,
+    /// The lines of the next entry that are pruned already.
+    pruned_lines: Amounts,
+    marks: [Marks; 4],
+    /// After a checkpoint, keys are looked up instead of scanning whole indexes: those that exist.
+    looked_up: Option<[Marks; 4]>,
     /// The entries of one command have one time.
     last_index: u64,
+}
+
+impl Found {
+    fn pruned(scan: &Scan<'_>, archive: &row::ArchiveHead) -> Result<Self, StateError> {
+        let mut found = Self::default();
+        add(&mut found.sums, &archive.amounts);
+        add(&mut found.pruned_lines, &archive.partial_amounts);
+        scan.each(key::miner_summaries(), |key, summary| {
+            let miner = key::number_after_kind(key).ok_or_else(|| damaged("miner summary"))?;
+            add(found.of_miners.entry(miner).or_default(), &summary.amounts);
+            Ok(())
+        })?;
+        Ok(found)
+    }
+
+    fn resumed(checkpoint: &row::JournalSums) -> Self {
+        let mut found = Self {
+            looked_up: Some(Default::default()),
+            ..Self::default()
+        };
+        add(&mut found.sums, &checkpoint.amounts);
+        for (miner, sums) in &checkpoint.miners {
+            add(found.of_miners.entry(*miner).or_default(), &sums.amounts);
+        }
+        found
+    }
+
+    fn sums_below(&self, end_index: u64) -> row::JournalSums {
+        let miners = self.of_miners.iter().map(|(miner, amounts)| {
+            let amounts = narrowed(amounts);
+            (*miner, row::MinerSums { amounts })
+        });
+        row::JournalSums {
+            end_index,
+            amounts: narrowed(&self.sums),
+            miners: miners.collect(),
+        }
+    }
+
+    fn require<R>(
+        &mut self,
+        state: &dyn StateRead,
+        index: Index,
+        key: &Key<R>,
+    ) -> Result<(), StateError> {
+        self.marks[index as usize].add(key.as_bytes());
+        if let Some(present) = &mut self.looked_up
+            && state.get(key.as_bytes())?.is_some()
+        {
+            present[index as usize].add(key.as_bytes());
+        }
+        Ok(())
+    }
+}
+
+/// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+fn narrowed(amounts: &Amounts) -> BTreeMap<i32, i64> {
+    let narrow = |(account, sum): (&i32, &i128)| (*account, i64::try_from(*sum).unwrap_or(0));
+    amounts.iter().map(narrow).collect()
 }
 
 /// Some keys, in whatever order: how many, and the sum of their hashes.
@@ -68,10 +180,16 @@ struct Marks {
 }
 
 impl Marks {
-    fn of<R>(state: &dyn StateRead, range: Range<R>) -> Result<Self, StateError> {
+    fn of<R>(
+        state: &dyn StateRead,
+        range: Range<R>,
+        counts: impl Fn(&[u8]) -> bool,
+    ) -> Result<Self, StateError> {
         let mut marks = Self::default();
         each_key(state, range, Direction::Ascending, |key| {
-            marks.add(key);
+            if counts(key) {
+                marks.add(key);
+            }
             ControlFlow::Continue(())
         })?;
         Ok(marks)
@@ -101,15 +219,15 @@ fn check_entry(
     check_lines(scan, entry, found)?;
     if entry.block_number > 0 {
         let mark = key::journal_of_block(entry.block_number, index, kind);
-        found.by_block.add(mark.as_bytes());
+        found.require(scan.state, Index::Block, &mark)?;
     }
     if entry.payout_id > 0 {
         let mark = key::journal_of_payout(entry.payout_id, index, kind);
-        found.by_payout.add(mark.as_bytes());
+        found.require(scan.state, Index::Payout, &mark)?;
     }
     if found.last_index != index {
         let mark = key::journal_time(entry.time_ms, index);
-        found.by_time.add(mark.as_bytes());
+        found.require(scan.state, Index::Time, &mark)?;
     }
     found.last_index = index;
     Ok(())
@@ -122,14 +240,13 @@ fn check_lines(
     found: &mut Found,
 ) -> Result<(), StateError> {
     let (index, kind) = (entry.index, entry.kind());
-    let mut lines = Amounts::new();
+    let mut lines = std::mem::take(&mut found.pruned_lines);
     scan.each(key::journal_lines(index, kind, 0), |key, line| {
         let miner = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;
         add(&mut lines, &line.amounts);
         add(found.of_miners.entry(miner).or_default(), &line.amounts);
         let mark = key::statement(miner, index, kind);
-        found.by_miner.add(mark.as_bytes());
-        Ok(())
+        found.require(scan.state, Index::Miner, &mark)
     })?;
     for account in MINERS_ACCOUNTS.map(i32::from) {
         let kept = entry.amounts.get(&account).copied().unwrap_or_default();

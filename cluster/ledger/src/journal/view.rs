@@ -8,8 +8,7 @@ use raftpool_proto::ledger as row;
 use crate::command::Account;
 use crate::key::{self, Mark, Range};
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, each, each_key, wide};
-use crate::state::Direction;
+use crate::record::{damaged, keys, wide};
 
 pub use row::EntryKind;
 
@@ -76,27 +75,20 @@ pub enum JournalQuery {
     Payout(u64),
 }
 
-/// The journal. Every method fails only when the state cannot be read.
+/// The journal, including its archived part. Every method fails only when the state or the archive cannot
+/// be read.
 impl LedgerView<'_> {
     /// Entries of the journal.
     pub fn journal(&self, query: JournalQuery, limit: usize) -> Result<Vec<JournalEntry>> {
         match query {
-            JournalQuery::After(None) => self.entries(key::journal_entries_from(0), limit),
-            JournalQuery::After(Some((index, kind))) => {
-                self.entries(key::journal_entries_after(index, kind), limit)
-            }
+            JournalQuery::After(None) => self.entries(0, None, limit),
+            JournalQuery::After(Some((index, kind))) => self.entries(index, Some(kind), limit),
             JournalQuery::Since(time_ms) => {
                 let first = self.first_entry_since(time_ms)?;
-                first.map_or(Ok(Vec::new()), |first| {
-                    self.entries(key::journal_entries_from(first), limit)
-                })
+                first.map_or(Ok(Vec::new()), |first| self.entries(first, None, limit))
             }
-            JournalQuery::Block(number) => {
-                self.entries_of(key::journals_of_block(number), Direction::Ascending, limit)
-            }
-            JournalQuery::Payout(id) => {
-                self.entries_of(key::journals_of_payout(id), Direction::Ascending, limit)
-            }
+            JournalQuery::Block(number) => self.entries_of(key::journals_of_block(number), limit),
+            JournalQuery::Payout(id) => self.entries_of(key::journals_of_payout(id), limit),
         }
     }
 
@@ -111,12 +103,9 @@ impl LedgerView<'_> {
         after: Option<EntryPlace>,
         limit: usize,
     ) -> Result<(Vec<JournalEntry>, Option<EntryPlace>)> {
-        let range = match after {
-            None => key::journal_entries_from(0),
-            Some((index, kind)) => key::journal_entries_after(index, kind),
-        };
+        let (index, kind) = after.unzip();
         let (mut entries, mut looked_at, mut last, mut has_more) = (Vec::new(), 0, None, false);
-        each(self.state, range, Direction::Ascending, |_, entry| {
+        self.each_entry(index.unwrap_or(0), kind, |entry| {
             has_more = entries.len() == limit || looked_at == ENTRIES_LOOKED_AT;
             if has_more {
                 return Ok(ControlFlow::Break(()));
@@ -136,9 +125,10 @@ impl LedgerView<'_> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(None);
         };
-        let key = key::journal_line(entry.index, entry.kind, miner.number);
-        let line = self.load(key)?;
-        line.map(|line| read_line(miner.number, address.to_owned(), line))
+        let before = miner.number.saturating_sub(1);
+        let next = self.lines_of((entry.index, entry.kind), before, 1)?.pop();
+        next.filter(|(number, _)| *number == miner.number)
+            .map(|(number, line)| read_line(number, address.to_owned(), line))
             .transpose()
     }
 
@@ -153,18 +143,14 @@ impl LedgerView<'_> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(Vec::new());
         };
-        let range = key::statements_below(miner.number, before);
-        let entries = self.entries_of(range, Direction::Descending, limit)?;
-        let mut lines = Vec::with_capacity(entries.len());
-        for entry in entries {
-            let key = key::journal_line(entry.index, entry.kind, miner.number);
-            let line = self
-                .load(key)?
-                .ok_or_else(|| damaged("miner journal line"))?;
+        let lines = self.statement_lines(miner.number, before.unwrap_or(u64::MAX), limit)?;
+        let (places, lines): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
+        let mut statement = Vec::with_capacity(lines.len());
+        for (entry, line) in self.entries_at(&places)?.into_iter().zip(lines) {
             let line = read_line(miner.number, address.to_owned(), line)?;
-            lines.push((entry, line));
+            statement.push((read_entry(entry)?, line));
         }
-        Ok(lines)
+        Ok(statement)
     }
 
     /// The parts of miners in an entry, in order of their numbers, behind the number `after`.
@@ -174,55 +160,47 @@ impl LedgerView<'_> {
         after: Option<u64>,
         limit: usize,
     ) -> Result<Vec<JournalLine>> {
-        let range = key::journal_lines(entry.index, entry.kind, after.unwrap_or(0));
-        self.page(range, limit, |key, line| {
-            let number = key::miner_of_line(key).ok_or_else(|| damaged("miner journal line"))?;
-            read_line(number, self.address_of(number)?, line)
-        })
+        let lines = self.lines_of((entry.index, entry.kind), after.unwrap_or(0), limit)?;
+        lines
+            .into_iter()
+            .map(|(number, line)| read_line(number, self.address_of(number)?, line))
+            .collect()
     }
 
-    fn entries(&self, range: Range<row::JournalEntry>, limit: usize) -> Result<Vec<JournalEntry>> {
-        self.page(range, limit, |_, entry| read_entry(entry))
-    }
-
-    /// The entries that keys of a range find.
-    fn entries_of(
+    fn entries(
         &self,
-        index: Range<Mark>,
-        direction: Direction,
+        index: u64,
+        after: Option<EntryKind>,
         limit: usize,
     ) -> Result<Vec<JournalEntry>> {
-        let mut found = Vec::new();
+        let mut entries = Vec::new();
         if limit > 0 {
-            each_key(self.state, index, direction, |key| {
-                found.push(key::entry_at_end(key));
-                match found.len() < limit {
+            self.each_entry(index, after, |entry| {
+                entries.push(read_entry(entry)?);
+                Ok(match entries.len() < limit {
                     true => ControlFlow::Continue(()),
                     false => ControlFlow::Break(()),
-                }
+                })
             })?;
-        }
-        let mut entries = Vec::with_capacity(found.len());
-        for place in found {
-            let (index, kind) = place.ok_or_else(|| damaged("journal entry key"))?;
-            let entry = self.load(key::journal_entry(index, kind))?;
-            entries.push(read_entry(entry.ok_or_else(|| damaged("entry"))?)?);
         }
         Ok(entries)
     }
 
-    pub(super) fn first_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
-        let mut first = None;
-        each(
-            self.state,
-            key::journal_times_from(time_ms),
-            Direction::Ascending,
-            |_, reference| {
-                first = Some(reference.number);
-                Ok(ControlFlow::Break(()))
-            },
-        )?;
-        Ok(first)
+    /// The entries that keys of a range find.
+    fn entries_of(&self, index: Range<Mark>, limit: usize) -> Result<Vec<JournalEntry>> {
+        let marks = keys(self.state, index, limit)?;
+        let places = marks.iter().take(limit);
+        let places: Option<Vec<_>> = places.map(|it| key::entry_at_end(it.as_bytes())).collect();
+        let entries = self.entries_at(&places.ok_or_else(|| damaged("journal entry key"))?)?;
+        entries.into_iter().map(read_entry).collect()
+    }
+
+    pub(crate) fn first_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
+        if let Some(archived) = self.first_archived_entry_since(time_ms)? {
+            return Ok(Some(archived));
+        }
+        let times = key::journal_times_from(time_ms);
+        Ok(self.page(times, 1, |_, it| Ok(it.number))?.pop())
     }
 }
 

@@ -13,10 +13,6 @@ pub(crate) fn credits() -> Range<row::Credit> {
     CREDIT.all()
 }
 
-pub(crate) fn credits_below(miner: u64, day: Option<u64>) -> Range<row::Credit> {
-    CREDIT.under(miner).below(day.map(|day| credit(miner, day)))
-}
-
 pub(crate) fn referrers() -> Range<row::Referrer> {
     REFERRER.all()
 }

@@ -4,6 +4,7 @@
 //! range reads in a meaningful order. Text that is followed by something carries its length, so
 //! that no name can reach into the keys of another one.
 
+mod archive;
 mod incentives;
 mod parts;
 mod ranges;
@@ -11,6 +12,7 @@ mod table;
 mod typed;
 mod users;
 
+pub(crate) use archive::*;
 pub(crate) use incentives::*;
 pub(crate) use parts::*;
 pub(crate) use ranges::*;

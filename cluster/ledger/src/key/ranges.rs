@@ -186,12 +186,6 @@ pub(crate) fn statements() -> Range<Mark> {
     STATEMENT.all()
 }
 
-/// Entries with a line of the miner, below a log index.
-pub(crate) fn statements_below(miner: u64, index: Option<u64>) -> Range<Mark> {
-    let end = index.map(|index| STATEMENT.prefix((miner, index)));
-    STATEMENT.under(miner).below(end)
-}
-
 pub(crate) fn journals_of_block(block: u64) -> Range<Mark> {
     JOURNAL_OF_BLOCK.under(block)
 }

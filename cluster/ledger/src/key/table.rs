@@ -172,4 +172,13 @@ records! {
     COMMISSION [0x86] PerCoin commission(user: u64, day: u64) -> row::Commission;
     BONUS [0x87] PerCoin bonus(last_day: u64) -> row::Bonus, given;
     BONUS_PART [0x88] PerCoin bonus_part(last_day: u64, miner: u64) -> row::BonusPart;
+
+    ARCHIVE_HEAD [0x90] PerCoin archive_head() -> row::ArchiveHead;
+    SEGMENT [0x91] PerCoin segment(number: u64) -> row::Segment;
+    MINER_SUMMARY [0x92] PerCoin miner_summary(miner: u64, segment: u64) -> row::MinerSummary;
+    CREDIT_SUMMARY [0x93] PerCoin credit_summary(day: u64) -> row::CreditSummary;
+    /// The sum of the pruned days of a miner or worker.
+    PRUNED_WORK [0x94] PerCoin pruned_work(owner: Owner<'_>) -> row::Span;
+    /// Only for a credit that counted several addresses.
+    CREDIT_PARTY [0x95] PerCoin credit_party(miner: u64, day: u64) -> row::Party, given;
 }

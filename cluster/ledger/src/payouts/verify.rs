@@ -184,10 +184,11 @@ fn check_end(
     sums: &mut Sums,
 ) {
     let (id, kept) = (payout.id, variants.len());
+    let pruned = payout.pruned.unwrap_or_default();
     let debits: u64 = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
     let of_day = sums.days.entry(day_of(payout.reserved_at_ms)).or_default();
     if !matches!(payout.end, Some(End::Released(_))) {
-        *of_day += debits;
+        *of_day += debits + pruned.debit_atomic;
     }
     match &payout.end {
         None => {
@@ -214,6 +215,7 @@ fn check_end(
         Some(End::Confirmed(end)) => {
             sums.confirmed += 1;
             sums.nonce_floor = sums.nonce_floor.max(payout.nonce + 1);
+            sums.paid += u128::from(pruned.transfer_atomic);
             sums.paid += payout
                 .payees
                 .iter()

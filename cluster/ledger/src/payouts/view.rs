@@ -15,7 +15,7 @@ use crate::record::{damaged, hash};
 pub struct Variant {
     /// Its hash.
     pub tx_hash: [u8; 32],
-    /// Its bytes, as they are sent.
+    /// Its bytes, as they are sent; empty once the payout is pruned.
     pub tx: Vec<u8>,
     /// The network fee it pays.
     pub fee_atomic: u64,
@@ -160,13 +160,26 @@ impl LedgerView<'_> {
     /// One payout.
     pub fn payout(&self, id: u64) -> Result<Option<Payout>> {
         let payout = self.load(key::payout(id))?;
+        payout.map(|payout| self.whole_payout(payout)).transpose()
+    }
+
+    /// One payout, without its payees if those are pruned. It never reads the archive, on which sending
+    /// payouts must not depend.
+    pub fn stored_payout(&self, id: u64) -> Result<Option<Payout>> {
+        let payout = self.load(key::payout(id))?;
         payout.map(|payout| self.read_payout(payout)).transpose()
+    }
+
+    /// Such payouts, newest first, below the id `before`.
+    pub fn stored_payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
+        let range = key::payouts_below(before);
+        self.page_back(range, limit, |_, payout| self.read_payout(payout))
     }
 
     /// Newest first, below the id `before`.
     pub fn payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
         let range = key::payouts_below(before);
-        self.page_back(range, limit, |_, payout| self.read_payout(payout))
+        self.page_back(range, limit, |_, payout| self.whole_payout(payout))
     }
 
     /// Payouts to one miner, newest first, below the id `before`.
@@ -177,10 +190,13 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<Vec<Payout>> {
         let range = key::miner_payouts_below(address, before);
-        self.page_back(range, limit, |_, payout| {
-            self.payout(payout.number)?
-                .ok_or_else(|| damaged("miner payout"))
-        })
+        let mut ids = self.page_back(range, limit, |_, payout| Ok(payout.number))?;
+        // An abandoned payout is never pruned, so the two lists can interleave.
+        let miner = self.load(key::miner(address))?.unwrap_or_default().number;
+        ids.extend(self.pruned_payout_ids(miner, before.unwrap_or(u64::MAX), limit)?);
+        ids.sort_unstable();
+        let read = |id| self.payout(id)?.ok_or_else(|| damaged("miner payout"));
+        ids.into_iter().rev().take(limit).map(read).collect()
     }
 
     /// Whether payouts can only be resumed after a reconciliation with the chain.
@@ -227,6 +243,13 @@ impl LedgerView<'_> {
 
     fn payout_head(&self) -> Result<row::PayoutHead> {
         Ok(self.load(key::payout_head())?.unwrap_or_default())
+    }
+
+    fn whole_payout(&self, mut payout: row::Payout) -> Result<Payout> {
+        if let Some(pruned) = payout.pruned {
+            payout.payees = self.archived_payees(payout.id, pruned)?;
+        }
+        self.read_payout(payout)
     }
 
     fn read_payout(&self, payout: row::Payout) -> Result<Payout> {

@@ -19,7 +19,7 @@ use crate::key::{Key, Range};
 use crate::record::{Record, each};
 use crate::state::Direction;
 use crate::stop::Stop;
-use crate::{Outcome, StateError, key};
+use crate::{Outcome, StateError, archive, key};
 
 pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
@@ -44,6 +44,7 @@ pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outc
 }
 
 fn rewind_coin(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+    archive::segments::check_rewind(books, now.0)?;
     money::rewind(books, now)?;
     work::rewind(books, now)?;
     people::rewind(books, now)?;

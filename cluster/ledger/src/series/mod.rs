@@ -3,8 +3,8 @@
 //!
 //! The running ten minutes are in the owner's own record, which a share changes anyway, so that a
 //! share costs no further write. With the owner's next work after they are over they are written
-//! once, added to their hour and their day, and what is too old is forgotten. Days stay for ever,
-//! so that an owner's days and running minutes add up to all it ever did.
+//! once, added to their hour and their day, and what is too old is forgotten. Days stay until they
+//! are archived, so that an owner's pruned work, days and running minutes add up to all it ever did.
 
 pub(crate) mod step;
 pub(crate) mod verify;

@@ -7,7 +7,7 @@ pub enum Step {
     TenMinutes,
     /// An hour; 31 days of them are kept.
     Hour,
-    /// A day of UTC; kept for ever.
+    /// A day of UTC; kept for ever, in the ledger or in the archive.
     Day,
 }
 

@@ -97,6 +97,7 @@ fn check_owner(
         shorter = Some((step, spans));
     }
     let mut all = running.span.clone().unwrap_or_default();
+    series::merge(&mut all, &scan.load(key::pruned_work(owner))?)?;
     let days = shorter.into_iter().flat_map(|(_, days)| days);
     for (_, day) in days {
         series::merge(&mut all, &day)?;

@@ -51,7 +51,7 @@ impl LedgerView<'_> {
     pub fn miner_series(&self, address: &str, query: SeriesQuery) -> Result<Option<Vec<Span>>> {
         let miner = self.load(key::miner(address))?;
         miner
-            .map(|miner| self.series(Owner::Miner(miner.number), miner.running, query))
+            .map(|miner| self.whole_series(Owner::Miner(miner.number), miner.running, query))
             .transpose()
     }
 
@@ -66,7 +66,7 @@ impl LedgerView<'_> {
         let worker = self.load(key::worker(address, name))?;
         let owner = Owner::Worker(miner.number, name);
         worker
-            .map(|worker| self.series(owner, worker.running, query))
+            .map(|worker| self.whole_series(owner, worker.running, query))
             .transpose()
     }
 
@@ -127,6 +127,7 @@ impl LedgerView<'_> {
         Ok((shares == span.shares).then_some(since_ms))
     }
 
+    /// Without the archive, so that commands can use it.
     pub(crate) fn series(
         &self,
         owner: Owner<'_>,

@@ -139,6 +139,7 @@ impl LedgerView<'_> {
         each(self.state, blocks, Direction::Descending, |_, block| {
             // The weights of an adopted block are of another time than its row.
             let has_weights = block.mined_at_ms == 0
+                && block.weights_segment == 0
                 && match &block.end {
                     Some(End::Orphaned(orphaned)) => orphaned.keeps_weights,
                     _ => true,

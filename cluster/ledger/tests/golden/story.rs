@@ -57,6 +57,16 @@ pub fn story() -> Vec<Body> {
         term: 1,
     }));
     story.push(add_coin(sample_coin(), sample_coin_settings()));
+    story.push(Body::FinalizeVersion(FinalizeVersion {
+        version: 10,
+        reason: reason(),
+        term: 1,
+    }));
+    story.push(change_settings(Settings {
+        history_days: 365,
+        history_forever: true,
+        ..sample_settings()
+    }));
     story
 }
 

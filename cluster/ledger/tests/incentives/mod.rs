@@ -3,7 +3,7 @@
 mod corrections;
 mod days;
 mod logins;
-mod pool;
+pub mod pool;
 mod refusals;
 mod simulated;
 mod steps;

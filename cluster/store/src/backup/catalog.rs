@@ -77,7 +77,7 @@ pub(super) fn prune(directory: &Path, node: u64, kept_max: usize) -> Result<(), 
 }
 
 /// The backups of one node, oldest first.
-fn names_of(directory: &Path, node: u64) -> Result<Vec<String>, StoreError> {
+pub(super) fn names_of(directory: &Path, node: u64) -> Result<Vec<String>, StoreError> {
     let mut names = files::names(directory)?;
     names.retain(|name| name.starts_with(PREFIX) && name.ends_with(&suffix(node)));
     Ok(names)

@@ -3,8 +3,16 @@
 //! A backup is a directory with the files of a snapshot, its manifest, and `backup.json`, which says
 //! what the state is and what its manifest must be. It is written under a name that nobody takes for
 //! a backup, synced, and renamed: whatever is there under a backup's name is complete.
+//! Unchanged files are hard links shared with the previous backup, and attachments are in
+//! subdirectories.
 
 mod catalog;
+
+mod checks;
+
+mod contents;
+
+mod fill;
 
 mod restore;
 
@@ -15,19 +23,28 @@ use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 
 pub use self::catalog::{FoundBackup, list_backups};
+pub use self::checks::Checks;
+use self::contents::{ATTACHMENTS_NAME, Attached, Contents};
+pub use self::contents::{Attachment, BackupFile, backup_files};
+use self::fill::Filler;
 pub use self::restore::{Founding, found_anew, restore_backup};
 use crate::database::{family, open_checkpoint};
 use crate::error::StoreError;
 use crate::files;
-use crate::snapshot::SnapshotFiles;
+use crate::snapshot::MANIFEST_NAME;
 use crate::state::{StateCore, StateStore, StateView};
 
 /// Version of `backup.json`. A program refuses backups of newer ones.
-const BACKUP_VERSION: u32 = 1;
+const BACKUP_VERSION: u32 = 2;
+/// The version of a backup without attachments, which every release can read.
+const PLAIN_VERSION: u32 = 1;
 const FILE_NAME: &str = "backup.json";
 const PREFIX: &str = "backup-";
 const MAKING: &str = ".making-";
 const REMOVING: &str = ".removing-";
+
+/// Is called with the bytes that are done and the bytes in total.
+pub type Progress<'a> = &'a dyn Fn(u64, u64);
 
 /// What a backup holds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,6 +71,9 @@ pub struct BackupInfo {
     pub size_bytes: u64,
     /// BLAKE3 of its manifest, which has the names, sizes and hashes of its files.
     pub manifest_blake3: String,
+    /// BLAKE3 of the list of its attachments, if it has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    attachments_blake3: Option<String>,
     /// BLAKE3 of this record with nothing here.
     check: String,
 }
@@ -69,29 +89,47 @@ pub struct BackupRequest {
     pub program: String,
     /// How many backups of this node stay, the newest ones; at least 1.
     pub kept_max: usize,
+    /// Further immutable files to include. They are listed after the state is captured.
+    pub attachments: Vec<Attachment>,
 }
 
 impl StateStore {
     /// Makes a backup of the present state and removes the oldest ones. Blocks, as long as it takes
-    /// to copy the state.
+    /// to copy the files that have changed.
     ///
     /// # Errors
     /// When nothing was applied yet, or a file cannot be written; then there is no new backup.
     pub fn back_up(&self, request: &BackupRequest) -> Result<FoundBackup, StoreError> {
+        self.back_up_with(request, &|_, _| {})
+    }
+
+    /// [`Self::back_up`], reporting its progress.
+    ///
+    /// # Errors
+    /// As [`Self::back_up`].
+    pub fn back_up_with(
+        &self,
+        request: &BackupRequest,
+        progress: Progress<'_>,
+    ) -> Result<FoundBackup, StoreError> {
         let core = self.core();
         let _making = core.backing_up.lock();
         files::create_directory(&request.directory)?;
         let node = core.options.identity.node_id;
         catalog::remove_leftovers(&request.directory, node)?;
         catalog::keep_private(&request.directory, node)?;
-        let path = make(core, request)?;
+        let path = make(core, request, progress)?;
         catalog::prune(&request.directory, node, request.kept_max.max(1))?;
         let info = Ok(BackupInfo::read(&path)?);
         Ok(FoundBackup { path, info })
     }
 }
 
-fn make(core: &StateCore, request: &BackupRequest) -> Result<PathBuf, StoreError> {
+fn make(
+    core: &StateCore,
+    request: &BackupRequest,
+    progress: Progress<'_>,
+) -> Result<PathBuf, StoreError> {
     let database = core.database()?;
     let snapshot = core.snapshots.build(&database)?;
     let identity = core.options.identity;
@@ -107,13 +145,21 @@ fn make(core: &StateCore, request: &BackupRequest) -> Result<PathBuf, StoreError
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
     let making = request.directory.join(format!("{MAKING}{name}"));
     files::create_directory(&making)?;
-    for (file, _) in snapshot.files() {
-        let name = file.file_name().unwrap_or_default();
-        files::copy(&file, &making.join(name))?;
-    }
+    let directory = &request.directory;
+    let earlier = catalog::names_of(directory, identity.node_id)?;
+    let earlier = earlier.iter().map(|name| directory.join(name)).collect();
+    let mut checks = Checks::of_node(directory, identity.node_id, time_ms);
+    let filler = Filler::new(&making, earlier, &mut checks);
+    let attached = filler.fill(&snapshot, &request.attachments, progress)?;
+    checks.save();
     snapshot.write_manifest(&making)?;
+    let attachments_blake3 = write_attached(&making, &attached)?;
+    let attached_bytes: u64 = attached.iter().map(|it| it.file.size_bytes).sum();
     let info = BackupInfo {
-        version: BACKUP_VERSION,
+        version: match attachments_blake3 {
+            Some(_) => BACKUP_VERSION,
+            None => PLAIN_VERSION,
+        },
         cluster: hex::encode(identity.cluster_id),
         node: identity.node_id,
         index,
@@ -122,21 +168,33 @@ fn make(core: &StateCore, request: &BackupRequest) -> Result<PathBuf, StoreError
         made_at_ms: time_ms,
         program: request.program.clone(),
         digest: hex::encode(digest),
-        size_bytes: snapshot.size_bytes(),
-        manifest_blake3: manifest_hash(&making)?,
+        size_bytes: snapshot.size_bytes() + attached_bytes,
+        manifest_blake3: BackupFile::read(MANIFEST_NAME, &making.join(MANIFEST_NAME))?.blake3,
+        attachments_blake3,
         check: String::new(),
     };
     let info = info.sealed(&making)?;
     let text = serde_json::to_vec_pretty(&info);
     let text = text.map_err(|error| damaged(&making, error.to_string()))?;
     files::write_atomically(&making.join(FILE_NAME), &text)?;
-    // What was copied is compared once more: a backup that is wrong from the beginning is none.
-    SnapshotFiles::open(&making, identity.cluster_id)?.verify(identity.cluster_id)?;
+    // The metadata is read back like the files, so that no backup is invalid from the start.
+    Contents::read(&making)?;
     files::sync(&making)?;
     let path = request.directory.join(format!("{PREFIX}{name}"));
     std::fs::rename(&making, &path).map_err(StoreError::file("rename to", &path))?;
     files::sync_parent(&path)?;
     Ok(path)
+}
+
+/// Writes the list of attachments, if there are any, and returns its hash.
+fn write_attached(making: &Path, attached: &[Attached]) -> Result<Option<String>, StoreError> {
+    if attached.is_empty() {
+        return Ok(None);
+    }
+    let text = serde_json::to_vec_pretty(attached);
+    let text = text.map_err(|error| damaged(making, error.to_string()))?;
+    files::write_atomically(&making.join(ATTACHMENTS_NAME), &text)?;
+    Ok(Some(blake3::hash(&text).to_hex().to_string()))
 }
 
 /// Checks every file of a backup, and that its state is what it says; `query` may look into it.
@@ -147,17 +205,30 @@ pub fn verify_backup<T>(
     path: &Path,
     query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
 ) -> Result<(BackupInfo, T), StoreError> {
-    let info = BackupInfo::read(path)?;
-    let cluster_id = info.cluster_id(path)?;
-    let files = SnapshotFiles::open(path, cluster_id)?;
-    if manifest_hash(path)? != info.manifest_blake3 {
-        return Err(damaged(
-            path,
-            "the manifest has changed since the backup was created".to_owned(),
-        ));
+    let (info, _, found) = verify_backup_with(path, &mut Checks::default(), &|_, _| {}, query)?;
+    Ok((info, found))
+}
+
+/// [`verify_backup`] without reading the files that `checks` vouches for; also returns their number.
+///
+/// # Errors
+/// As [`verify_backup`].
+pub fn verify_backup_with<T>(
+    path: &Path,
+    checks: &mut Checks,
+    progress: Progress<'_>,
+    query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
+) -> Result<(BackupInfo, usize, T), StoreError> {
+    let contents = Contents::read(path)?;
+    let (mut skipped, mut done_bytes) = (0, 0);
+    for file in contents.files() {
+        let was_read = checks.verify(&path.join(&file.name), &file)?;
+        skipped += usize::from(!was_read);
+        done_bytes += file.size_bytes;
+        progress(done_bytes, contents.info.size_bytes);
     }
-    files.verify(cluster_id)?;
-    let position = files.meta().last_log_id;
+    let position = contents.snapshot.meta().last_log_id;
+    let info = contents.info;
     let position = position.map(|last| (last.index(), last.committed_leader_id().term));
     let (digest, time_ms, found) = read_checkpoint(path, |state| {
         let view = LedgerView::new(state);
@@ -170,7 +241,7 @@ pub fn verify_backup<T>(
         let problem = "the state does not match the backup's metadata".to_owned();
         return Err(damaged(path, problem));
     }
-    Ok((info, found))
+    Ok((info, skipped, found))
 }
 
 impl BackupInfo {
@@ -226,12 +297,6 @@ fn read_checkpoint<T>(
     let snapshot = checkpoint.snapshot();
     let found = query(&StateView::of(&snapshot, ledger));
     found.map_err(|error| damaged(path, format!("cannot read the ledger: {error}")))
-}
-
-fn manifest_hash(path: &Path) -> Result<String, StoreError> {
-    let file = path.join(crate::snapshot::MANIFEST_NAME);
-    let bytes = std::fs::read(&file).map_err(StoreError::file("read", &file))?;
-    Ok(blake3::hash(&bytes).to_hex().to_string())
 }
 
 fn damaged(path: &Path, problem: String) -> StoreError {

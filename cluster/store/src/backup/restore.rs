@@ -17,7 +17,8 @@ use raftpool_ledger::command::Command;
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
-use super::{damaged, verify_backup};
+use super::contents::Contents;
+use super::{Attachment, Checks, Progress, damaged, verify_backup_with};
 use crate::database::{Claim, Database, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
@@ -26,7 +27,7 @@ use crate::header;
 use crate::log::{COMMITTED, LogCore, PURGED, VOTE, key};
 use crate::options::StoreOptions;
 use crate::record;
-use crate::snapshot::{SnapshotFiles, Snapshots};
+use crate::snapshot::Snapshots;
 use crate::state::{CLUSTER, MEMBERSHIP, Position, generation};
 use crate::types::{
     Entry, LogId, Membership, PoolNode, Proposal, StoredMembership, TypeConfig, Vote,
@@ -42,6 +43,7 @@ pub struct Founding {
 }
 
 /// Fills an empty data directory from a backup, as the only member of the cluster in `options`.
+/// Attached files are restored to the directory of the attachment with their name, if there is one.
 /// Blocks.
 ///
 /// # Errors
@@ -51,6 +53,8 @@ pub fn restore_backup(
     backup: &Path,
     options: &StoreOptions,
     founding: &Founding,
+    attachments: &[Attachment],
+    progress: Progress<'_>,
 ) -> Result<(), StoreError> {
     let directory = &options.directory;
     if directory.exists() && !files::names(directory)?.is_empty() {
@@ -58,9 +62,13 @@ pub fn restore_backup(
             path: directory.into(),
         });
     }
-    let (info, ()) = verify_backup(backup, |_| Ok(()))?;
+    // Every byte is first verified and then copied.
+    let verifying = |done: u64, total: u64| progress(done, 2 * total);
+    let (info, _, ()) = verify_backup_with(backup, &mut Checks::default(), &verifying, |_| Ok(()))?;
     let old = info.cluster_id(backup)?;
-    let snapshot = SnapshotFiles::open(backup, old)?;
+    let Contents {
+        snapshot, attached, ..
+    } = Contents::read(backup)?;
     let used = ids_up_to(snapshot.meta().last_membership.membership());
     let node_id = options.identity.node_id;
     if node_id <= used {
@@ -71,12 +79,44 @@ pub fn restore_backup(
     files::create_directory(&state)?;
     let current = state.join("gen-00000001");
     files::create_directory(&current)?;
-    for (file, _) in snapshot.files() {
+    let mut done_bytes = info.size_bytes;
+    let mut advance = |size_bytes: u64| {
+        done_bytes += size_bytes;
+        progress(done_bytes, 2 * info.size_bytes);
+    };
+    for (file, size_bytes) in snapshot.files() {
         files::copy(&file, &current.join(file.file_name().unwrap_or_default()))?;
+        advance(size_bytes);
+    }
+    for file in attached.iter().map(|attached| &attached.file) {
+        restore_attached(backup, &file.name, attachments)?;
+        advance(file.size_bytes);
     }
     files::sync(&current)?;
     generation::switch(&state, &current)?;
     found_anew(options, founding, old)
+}
+
+/// Replaces the target atomically, because its directory may hold the only other copy.
+fn restore_attached(
+    backup: &Path,
+    name: &str,
+    attachments: &[Attachment],
+) -> Result<(), StoreError> {
+    let mut segments = name.split('/');
+    let first = segments.next();
+    let Some(attachment) = attachments.iter().find(|it| Some(&*it.name) == first) else {
+        return Ok(());
+    };
+    let mut target = attachment.directory.clone();
+    for segment in segments {
+        files::create_directory(&target)?;
+        target.push(segment);
+    }
+    let temporary = target.with_file_name(".restoring");
+    files::copy(&backup.join(name), &temporary)?;
+    std::fs::rename(&temporary, &target).map_err(StoreError::file("rename to", &target))?;
+    files::sync_parent(&target)
 }
 
 /// Makes a node that is stopped the only member of the cluster in `options`, with everything that

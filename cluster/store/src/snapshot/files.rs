@@ -81,6 +81,11 @@ impl SnapshotFiles {
             .collect()
     }
 
+    /// Names, sizes in bytes and BLAKE3 hashes of its files.
+    pub(crate) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
+        self.manifest.hashes()
+    }
+
     /// Writes its manifest into a directory with a copy of its files.
     pub(crate) fn write_manifest(&self, directory: &Path) -> Result<(), StoreError> {
         self.manifest.write(directory)

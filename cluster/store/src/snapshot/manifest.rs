@@ -138,6 +138,13 @@ impl Manifest {
             .map(|file| (file.name.as_str(), file.size))
     }
 
+    /// Names, sizes and hashes, in order.
+    pub(super) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
+        self.files
+            .iter()
+            .map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
+    }
+
     pub(super) fn size_bytes(&self) -> u64 {
         self.files.iter().map(|file| file.size).sum()
     }

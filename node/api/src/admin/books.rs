@@ -16,7 +16,6 @@ use tokio::task::JoinHandle;
 
 use super::body::{Answer, address_of};
 use super::changes::Admin;
-use crate::dto::admin::Verified;
 use crate::dto::books::AccountsAndReserve;
 use crate::dto::journal::BlockProof;
 use crate::export::selection::Selection;
@@ -136,12 +135,6 @@ impl Lines {
             Err(_) => ControlFlow::Break(()),
         }
     }
-}
-
-/// `GET /admin/v1/ledger/verify`: every invariant over the whole books, which takes a while.
-pub(super) async fn verify_all(State(admin): State<Admin>, asked: Asked) -> Answer<At<Verified>> {
-    let min_index = asked.min_index;
-    admin.reader.read(min_index, Verified::read).await
 }
 
 /// `GET /admin/v1/accounts`: every account, and how safe the reserve is.

@@ -55,6 +55,8 @@ pub struct AdminParts {
     pub coins: Vec<AdminCoinParts>,
     /// Making backups.
     pub backups: Arc<dyn BackupControl>,
+    /// Verification of the ledger and its archive.
+    pub verifier: Arc<dyn super::Verifier>,
     /// What seals passwords; `None` while accounts are off.
     pub accounts: Option<Accounts>,
 }
@@ -88,6 +90,7 @@ pub(crate) struct Admin {
     pub(super) bans: Arc<dyn LocalBans>,
     pub(super) payouts: Arc<dyn PayoutInsight>,
     pub(super) backups: Arc<dyn BackupControl>,
+    pub(super) verifier: Arc<dyn super::Verifier>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(super) forecasts: Arc<Unfinished>,
@@ -179,6 +182,7 @@ impl Admin {
                 issuer: coin.issuer,
                 payouts: coin.payouts,
                 backups: Arc::clone(&parts.backups),
+                verifier: Arc::clone(&parts.verifier),
                 accounts: parts.accounts.clone(),
                 clock: Arc::clone(&parts.clock),
                 forecasts: Arc::default(),

@@ -60,7 +60,6 @@ pub(crate) fn resources() -> Router<Admin> {
         )
         .route(paths::FORECAST.path(), post(forecast::forecast))
         .route(paths::EXPORT.path(), get(books::export_all))
-        .route(paths::VERIFY.path(), get(books::verify_all))
         .route(paths::ACCOUNTS.path(), get(books::accounts))
         .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
         .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
@@ -89,6 +88,7 @@ pub(crate) fn resources() -> Router<Admin> {
         .merge(price::router())
         .merge(reconcile::router())
         .merge(backups::router())
+        .merge(super::verify::router())
         .merge(users::router())
 }
 

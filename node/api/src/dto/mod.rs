@@ -8,6 +8,7 @@
 
 pub mod account;
 pub mod admin;
+pub mod archive;
 pub mod ban;
 pub mod block;
 pub mod books;

@@ -120,6 +120,11 @@ pub struct Gauges {
     pub backup_failures: u64,
     /// Number of failed attempts to copy a backup since the node started.
     pub backup_copy_failures: u64,
+    /// Forecast time until the disk of the data directory is full; null if it is not growing or was
+    /// observed for less than 2 days.
+    pub disk_full_in_ms: Option<u64>,
+    /// The same forecast for the disk of the backup directory.
+    pub backup_disk_full_in_ms: Option<u64>,
     /// The node's certificates.
     pub certificates: Vec<Certificate>,
     /// Whether there is a problem with the node's API certificate.

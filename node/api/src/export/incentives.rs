@@ -10,6 +10,7 @@ use raftpool_ledger::incentives::Credit;
 use raftpool_ledger::view::{Change, LedgerView};
 use serde::{Deserialize, Serialize};
 
+use super::work::MovedDays;
 use super::{CHUNK, ExportRow};
 use crate::number::Decimal;
 
@@ -69,6 +70,9 @@ pub struct CreditRow {
     pub to_pot_atomic: Decimal,
     /// What the miner got as the payee of referrers.
     pub commission_atomic: Decimal,
+    /// The addresses whose work rows give the hashrate and loyal days; empty if the ledger cannot tell.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub work_of: Vec<String>,
 }
 
 /// The bonus of one period; its parts follow.
@@ -158,8 +162,13 @@ pub(super) fn export_bonuses(
 }
 
 /// A miner's credits, oldest first; it has one a day at most.
-pub(super) fn credits(view: &LedgerView<'_>, miner: &str) -> Result<Vec<ExportRow>, StateError> {
-    let row = |credit: Credit| CreditRow {
+pub(super) fn credits(
+    view: &LedgerView<'_>,
+    miner: &str,
+    moved: &MovedDays,
+) -> Result<Vec<ExportRow>, StateError> {
+    let row = |credit: Credit, work_of: Vec<String>| CreditRow {
+        work_of,
         miner: miner.to_owned(),
         day: credit.day,
         fee_atomic: credit.fee_atomic.into(),
@@ -173,8 +182,12 @@ pub(super) fn credits(view: &LedgerView<'_>, miner: &str) -> Result<Vec<ExportRo
         to_pot_atomic: credit.to_pot_atomic.into(),
         commission_atomic: credit.commission_atomic.into(),
     };
-    let credits = view.credits(miner, None, usize::MAX)?.into_iter().rev();
-    Ok(credits.map(row).map(ExportRow::Credit).collect())
+    let mut rows = Vec::new();
+    for credit in view.credits(miner, None, usize::MAX)?.into_iter().rev() {
+        let work_of = moved.work_of(view, miner, &credit)?;
+        rows.push(ExportRow::Credit(row(credit, work_of)));
+    }
+    Ok(rows)
 }
 
 fn export_parts(

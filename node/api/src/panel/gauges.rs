@@ -14,6 +14,15 @@ const CERTIFICATES: [(&str, &str); 4] = [
 ];
 
 impl Gauges {
+    /// For each disk that has a forecast, its name and the time until it is full.
+    pub fn disks_full_in_ms(&self) -> Vec<(&'static str, u64)> {
+        let data = self.disk_full_in_ms.map(|left_ms| ("data", left_ms));
+        let backup = self
+            .backup_disk_full_in_ms
+            .map(|left_ms| ("backup", left_ms));
+        data.into_iter().chain(backup).collect()
+    }
+
     /// What a node's metrics say now. Gathering them reads the ledger, so it blocks.
     pub fn of(registry: &Registry) -> Self {
         let families = registry.gather();
@@ -32,6 +41,8 @@ impl Gauges {
             backup_copied_at_ms: in_ms("backup_copied_timestamp_seconds"),
             backup_failures: whole("backup_failures_total").unwrap_or(0),
             backup_copy_failures: whole("backup_copy_failures_total").unwrap_or(0),
+            disk_full_in_ms: in_ms("disk_until_full_seconds"),
+            backup_disk_full_in_ms: in_ms("backup_disk_until_full_seconds"),
             certificates: certificates.collect(),
             is_api_certificate_faulty: positive("api_certificate_faults").is_some(),
             wallet_atomic: whole("payout_wallet_atomic").map(Into::into),

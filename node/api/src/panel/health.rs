@@ -11,7 +11,7 @@ use crate::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use crate::dto::names::Role;
 use crate::dto::node::Daemon;
 use crate::dto::panel::{Gauges, HealthFinding, Severity};
-use raftpool_ledger::text::duration;
+use raftpool_ledger::text::{counted, duration};
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -22,6 +22,7 @@ const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;
 const TEMPLATE_AGE_MS_MAX: u64 = MINUTE_MS;
 const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
+const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
@@ -201,6 +202,7 @@ impl Found {
         self.of_daemons(&vitals.daemons);
         self.of_process(&vitals.gauges, now_ms);
         self.of_backups(&vitals.gauges, now_ms);
+        self.of_disks(&vitals.gauges);
         self.of_certificates(&vitals.gauges, now_ms);
     }
 
@@ -275,6 +277,17 @@ impl Found {
                 Alert::BackupNotCopied,
                 "the latest backup has not been copied off the node",
             );
+        }
+    }
+
+    fn of_disks(&mut self, gauges: &Gauges) {
+        for (disk, left_ms) in gauges.disks_full_in_ms() {
+            if left_ms < DISK_LEFT_MS_MIN {
+                let days = counted(left_ms.div_ceil(DAY_MS), "day");
+                let summary =
+                    format!("at its current growth, the {disk} disk will be full within {days}");
+                self.add(Alert::DiskFillingUp, summary);
+            }
         }
     }
 

@@ -49,7 +49,8 @@ alerts! {
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         PriceUnavailable,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
-        BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow;
+        BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
+        DiskFillingUp, ArchiveIncomplete, ArchiveStalled;
     Info: MixedVersions, DrainedTooLong, PayoutsPaused, NodeStoppedBefore, NoBackup;
 }
 
@@ -61,6 +62,8 @@ impl Alert {
             "clock" | "ledger_time" => Self::ClockWrong,
             "disk_low" => Self::DiskLow,
             "disk_full" => Self::DiskFull,
+            "archive_file" | "archive_copies" => Self::ArchiveIncomplete,
+            "archive_stalled" => Self::ArchiveStalled,
             "dry_run" => Self::CommandRejected,
             "notifications" => Self::NoticesStuck,
             "certificate_expired" => Self::CertificateExpired,

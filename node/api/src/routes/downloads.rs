@@ -9,7 +9,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use raftpool_ledger::view::{JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name};
+use raftpool_ledger::archive::DayTotal;
+use raftpool_ledger::incentives::{date_of, day_of, first_day_of_year, start_ms};
+use raftpool_ledger::view::{
+    EntryKind, JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name,
+};
 
 use super::miners::rewards_of;
 use crate::app::App;
@@ -158,6 +162,64 @@ pub(crate) async fn statement_csv(
     head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
     head.extend(miners_accounts());
     table(&app, "statement", index, &head, &value)
+}
+
+takes! {
+    /// The period of a yearly statement.
+    Year {
+        /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
+        year: Option<u64>,
+    }
+}
+
+/// Download a miner's yearly statement as CSV.
+///
+/// There is one row for each UTC day and kind of journal entry. The last columns contain the changes
+/// to the miner's ledger accounts; `mature` is the balance. Amounts are in atomic units.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/yearly.csv",
+    tag = "books",
+    params(OfMiner, Year),
+    responses((
+        status = 200,
+        description = "Data as of the log index in the `x-raftpool-index` header",
+        body = String,
+        content_type = "text/csv"
+    ))
+)]
+pub(crate) async fn yearly_csv(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked<Year>,
+) -> Result<Response, Problem> {
+    let Year { year } = asked.by;
+    if let Some(year) = year.filter(|year| !(1970..=9998).contains(year)) {
+        let problem = format!("invalid value {year}: expected a year from 1970 to 9998");
+        return Err(Problem::parameter("year", problem));
+    }
+    let row = |((day, kind), total): ((u64, EntryKind), DayTotal)| {
+        let date = date_of(day).map(|date| date.to_string());
+        (
+            (date, entry_kind_name(kind), total.lines),
+            (total.fee_atomic > 0).then_some(total.fee_atomic),
+            MINERS_ACCOUNTS.map(|account| total.amounts.get(&account).copied()),
+        )
+    };
+    let found = app
+        .downloads
+        .about_miner(asked.min_index, address, move |view, address| {
+            let today = date_of(day_of(view.time_ms()?));
+            let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
+            let year = year.unwrap_or(current);
+            let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
+            let days = view.statement_days(address, start(year), start(year + 1))?;
+            Ok(days.into_iter().map(row).collect::<Vec<_>>())
+        });
+    let At { index, value, .. } = found.await?;
+    let mut head = vec!["date", "kind", "entries", "fee_atomic"];
+    head.extend(miners_accounts());
+    table(&app, "yearly", index, &head, &value)
 }
 
 /// One payout in the table.

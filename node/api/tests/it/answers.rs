@@ -53,6 +53,8 @@ async fn the_command_line_reads_what_the_admin_socket_answers() -> anyhow::Resul
     check_admin(&socket, paths::ACCOUNTS).await?;
     check_admin(&socket, paths::POOL_FEES).await?;
     check_admin(&socket, paths::VERIFY).await?;
+    check_admin(&socket, paths::VERIFY_PROGRESS).await?;
+    check_admin(&socket, paths::ARCHIVE).await?;
     check_admin(&socket, paths::PAYOUTS).await?;
     check_admin(&socket, paths::SIMULATION).await?;
     check_admin(&socket, paths::RECONCILIATION).await?;

@@ -147,6 +147,7 @@ pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
         drain: Arc::new(TestDrain::default()),
         coins: vec![coin_parts(CoinId::DEFAULT)],
         backups: Arc::new(NoBackups),
+        verifier: Arc::new(crate::verifier::WithoutFiles),
         accounts: None,
     }
 }

@@ -26,7 +26,7 @@ impl PayoutDriver {
             if self.memory.defunct.contains(id) {
                 continue;
             }
-            let Some(payout) = self.ctx.read(|view| view.payout(*id))? else {
+            let Some(payout) = self.ctx.read(|view| view.stored_payout(*id))? else {
                 continue;
             };
             let tip = self.ctx.synced_tip(&self.alarms).await?;

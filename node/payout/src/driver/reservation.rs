@@ -141,7 +141,7 @@ impl PayoutDriver {
         }
         let (newest, accepted) = self.ctx.read(|view| {
             Ok((
-                view.payouts(None, 1)?.pop(),
+                view.stored_payouts(None, 1)?.pop(),
                 view.payout_unexplained_nonce()?,
             ))
         })?;

@@ -45,7 +45,7 @@ impl LedgerSnapshot {
         let mut next_slot = None;
         let mut before = None;
         'pages: loop {
-            let page = view.payouts(before, PAGE)?;
+            let page = view.stored_payouts(before, PAGE)?;
             let Some(oldest) = page.last().map(|payout| payout.id) else {
                 break;
             };

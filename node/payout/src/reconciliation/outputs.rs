@@ -21,7 +21,7 @@ pub(super) async fn prepare(
     wallet: &dyn Wallet,
     watched_topoheight: u64,
 ) -> Result<(u64, Vec<Input>), Obstacle> {
-    let first = ctx.read(|view| view.payout(1))?;
+    let first = ctx.read(|view| view.stored_payout(1))?;
     let from = first.map_or(watched_topoheight, |payout| payout.reserved_height);
     let pending = wallet.pending_inputs().await;
     Ok((from, pending.map_err(Obstacle::wallet("pending outputs"))?))
@@ -35,8 +35,9 @@ impl Reconciliation {
         pending: &[Input],
         mut history: Vec<WalletSpend>,
     ) -> Result<(), Obstacle> {
-        let records =
-            ctx.read(|view| Ok([view.open_payouts()?, view.payouts(None, SEARCHED)?].concat()))?;
+        let records = ctx.read(|view| {
+            Ok([view.open_payouts()?, view.stored_payouts(None, SEARCHED)?].concat())
+        })?;
         let is_expected = |input: &Input| {
             let mut signed = records
                 .iter()
@@ -91,7 +92,7 @@ impl Reconciliation {
 
 fn owner(view: &LedgerView<'_>, spend: &WalletSpend) -> Result<Option<Payout>, StateError> {
     view.payout_id_of(&spend.hash)?
-        .map_or(Ok(None), |id| view.payout(id))
+        .map_or(Ok(None), |id| view.stored_payout(id))
 }
 
 fn explanation<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Payout> {

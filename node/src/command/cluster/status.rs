@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, OutputFormat};
+use crate::disk::forecast_text;
 use crate::node::EXPIRED_FAULT;
 use crate::words;
 
@@ -154,6 +155,12 @@ fn node_table(status: &ClusterStatus) -> String {
     );
     if let Some(line) = versions(status) {
         let _ = writeln!(text, "{line}");
+    }
+    for node in &status.nodes {
+        let vitals = node.vitals.iter();
+        for (disk, left_ms) in vitals.flat_map(|vitals| vitals.gauges.disks_full_in_ms()) {
+            let _ = writeln!(text, "node {}: {}", node.id, forecast_text(disk, left_ms));
+        }
     }
     if let Some(waiting) = &status.waiting_for {
         let _ = writeln!(text, "node {}: {waiting}", status.node_id);

@@ -80,6 +80,8 @@ async fn deposit(client: &AdminClient) -> anyhow::Result<Option<String>> {
         is_forced: false,
     };
     client.post(paths::MOVE_FUNDS, &request).await?;
-    let amount = raftpool_ledger::coin::CoinParams::DEFAULT.currency.amount(DEPOSIT_ATOMIC);
+    let amount = raftpool_ledger::coin::CoinParams::DEFAULT
+        .currency
+        .amount(DEPOSIT_ATOMIC);
     Ok(Some(format!("deposited {amount} into the bonus pool")))
 }

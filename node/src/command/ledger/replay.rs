@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
 use raftpool_api::dto::export::{
-    Amounts, EXPORT_FORMAT, EXPORT_FORMAT_INCENTIVES, ExportRow, miners_accounts,
+    Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
 
 use crate::pool_coin::PoolCoin;
@@ -98,9 +98,9 @@ impl Replay {
                      without an account, miner, block, payout or time filter"
                 );
                 ensure!(
-                    matches!(format, EXPORT_FORMAT | EXPORT_FORMAT_INCENTIVES),
-                    "unsupported export format {format}: expected {EXPORT_FORMAT} or \
-                     {EXPORT_FORMAT_INCENTIVES}"
+                    matches!(format, EXPORT_FORMAT..=EXPORT_FORMAT_WORK),
+                    "unsupported export format {format}: expected {EXPORT_FORMAT} to \
+                     {EXPORT_FORMAT_WORK}"
                 );
                 self.has_head = true;
                 self.coin = PoolCoin::of_export(coin.as_ref())?;
@@ -135,6 +135,7 @@ impl Replay {
                 self.held_by_miners.insert(miner, read(&amounts)?);
             }
             ExportRow::Rules(_)
+            | ExportRow::Work(_)
             | ExportRow::Bonus(_)
             | ExportRow::BonusPart(_)
             | ExportRow::Credit(_) => {}
@@ -298,12 +299,12 @@ mod tests {
                 .to_string()
                 .contains("invalid ledger export")
         );
-        let newer = EXPORT.replacen("\"format\":1", "\"format\":3", 1);
+        let newer = EXPORT.replacen("\"format\":1", "\"format\":4", 1);
         assert!(
             problems(&newer)
                 .unwrap_err()
                 .to_string()
-                .contains("format 3")
+                .contains("format 4")
         );
     }
 

@@ -21,7 +21,7 @@ use crate::config::{EXAMPLE, RawConfig};
 pub(super) const REMOVED: &str = "(removed)";
 
 /// Parts of a key's name that say that its value is a secret; the path of a secret's file is none.
-const SECRET_WORDS: [&str; 4] = ["password", "secret", "token", "passphrase"];
+const SECRET_WORDS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
 /// Keys of command lines, whose arguments may be credentials.
 const COMMANDS: [&str; 1] = ["copy_command"];
 /// Keys of the parts of a request to a gateway, into which a credential may be written though it has a
@@ -257,6 +257,15 @@ mod tests {
 
     fn configuration(text: &str) -> anyhow::Result<String> {
         Redaction::new().configuration(Path::new("raftpool.toml"), text)
+    }
+
+    #[test]
+    fn a_bucket_is_shown_without_its_credentials() {
+        let text = "[backup.remote]\nbucket = \"pool\"\nkey_id = \"AKIA123\"\n\
+                    secret_key_file = \"hunter2\"\n";
+        let cleaned = configuration(text).unwrap();
+        assert!(cleaned.contains("bucket = \"pool\""), "{cleaned}");
+        assert!(!cleaned.contains("AKIA123") && !cleaned.contains("hunter2"));
     }
 
     #[test]

@@ -1,19 +1,26 @@
-//! Bringing backups elsewhere, such as to an object store, by a program that the operator names.
+//! Copying backups off the host: to `[backup.remote]`, and with `backup.copy_command`.
 //!
-//! Always the newest backup is brought: one that could not be is tried again until it is, or until
-//! there is a newer one. What was there when the node started is brought once more, because nobody
-//! remembers whether it was; programs that copy know what is there already.
+//! Each destination independently receives the newest backup, and a failed copy is retried until it
+//! succeeds or there is a newer backup. The newest backup is copied again after a restart, which
+//! transfers only what the destination lacks.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
+use futures_util::future::join_all;
+use parking_lot::Mutex;
 use prometheus::{IntCounter, IntGauge, Registry};
+use raftpool_store::Identity;
 use tokio::process::Command;
 use tokio::sync::watch;
 
+use crate::backup::Upload;
+use crate::config::Config;
+use crate::system::now_ms;
 use crate::words::chain_of;
 
 /// Between two tries.
@@ -34,19 +41,34 @@ pub(super) struct Load {
     pub(super) made_at_ms: u64,
 }
 
+enum Destination {
+    Command(Vec<String>),
+    Remote {
+        config: Arc<Config>,
+        identity: Identity,
+        keep: usize,
+    },
+}
+
 /// Brings the newest backup elsewhere.
 pub(super) struct Carrier {
-    command: Vec<String>,
+    destinations: Vec<Destination>,
+    /// For each destination, the creation time of the newest backup that it has received.
+    copied_at_ms: Mutex<Vec<u64>>,
     copied_timestamp: IntGauge,
     failures: IntCounter,
 }
 
 impl Carrier {
-    /// Registers the metrics, which stay 0 without a command.
+    /// Registers the metrics, which stay 0 without a destination.
     ///
     /// # Errors
     /// When they are registered already.
-    pub(super) fn new(command: Vec<String>, registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(
+        config: &Config,
+        identity: Identity,
+        registry: &Registry,
+    ) -> prometheus::Result<Self> {
         let copied_timestamp = IntGauge::new(
             "raftpool_backup_copied_timestamp_seconds",
             "Unix time at which the latest backup copied off the host was created, or 0 if none \
@@ -58,22 +80,41 @@ impl Carrier {
         )?;
         registry.register(Box::new(copied_timestamp.clone()))?;
         registry.register(Box::new(failures.clone()))?;
+        let mut destinations = Vec::new();
+        if let Some(section) = &config.raw.backup {
+            if !section.copy_command.is_empty() {
+                destinations.push(Destination::Command(section.copy_command.clone()));
+            }
+            if section.remote.is_some() {
+                destinations.push(Destination::Remote {
+                    config: Arc::new(config.clone()),
+                    identity,
+                    keep: section.keep as usize,
+                });
+            }
+        }
         Ok(Self {
-            command,
+            copied_at_ms: Mutex::new(vec![0; destinations.len()]),
+            destinations,
             copied_timestamp,
             failures,
         })
     }
 
     /// Brings the newest backup elsewhere, again and again, until nobody makes any more.
-    pub(super) async fn run(self, mut newest: watch::Receiver<Option<Load>>) {
-        if self.command.is_empty() {
-            return;
+    pub(super) async fn run(self, newest: watch::Receiver<Option<Load>>) {
+        let mut copies = Vec::new();
+        for destination in 0..self.destinations.len() {
+            copies.push(self.supply(destination, newest.clone()));
         }
+        join_all(copies).await;
+    }
+
+    async fn supply(&self, destination: usize, mut newest: watch::Receiver<Option<Load>>) {
         loop {
             let load = newest.borrow_and_update().clone();
             let is_brought = match &load {
-                Some(load) => self.bring(load).await,
+                Some(load) => self.bring(destination, load).await,
                 None => true,
             };
             let changed = match is_brought {
@@ -89,11 +130,14 @@ impl Carrier {
         }
     }
 
-    async fn bring(&self, load: &Load) -> bool {
-        match self.try_to_bring(load).await {
+    async fn bring(&self, destination: usize, load: &Load) -> bool {
+        match self.destinations[destination].receive(load).await {
             Ok(()) => {
-                let made_at_s = load.made_at_ms / 1_000;
-                self.copied_timestamp.set(made_at_s.cast_signed());
+                let mut copied_at_ms = self.copied_at_ms.lock();
+                copied_at_ms[destination] = load.made_at_ms;
+                // One destination must not hide that the other is behind.
+                let oldest_s = copied_at_ms.iter().min().map_or(0, |at_ms| at_ms / 1_000);
+                self.copied_timestamp.set(oldest_s.cast_signed());
                 tracing::info!(name = load.name, "backup copied off the host");
                 true
             }
@@ -109,26 +153,50 @@ impl Carrier {
             }
         }
     }
+}
 
-    async fn try_to_bring(&self, load: &Load) -> anyhow::Result<()> {
-        let mut words = self.command.iter().map(|word| filled(word, load));
-        let program = words.next().context("backup.copy_command is empty")?;
-        let shown = program.display();
-        let output = Command::new(&program)
-            .args(words)
-            .stdin(Stdio::null())
-            .kill_on_drop(true)
-            .output();
-        let output = tokio::time::timeout(COPY_TIMEOUT, output)
-            .await
-            .with_context(|| format!("{shown} timed out after 1 hour"))?
-            .with_context(|| format!("cannot run {shown}"))?;
-        let complaint = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        let from = complaint.len().saturating_sub(COMPLAINT_BYTES_MAX);
-        let end = &complaint[complaint.ceil_char_boundary(from)..];
-        ensure!(output.status.success(), "{shown}: {}: {end}", output.status);
-        Ok(())
+impl Destination {
+    async fn receive(&self, load: &Load) -> anyhow::Result<()> {
+        let (config, identity, keep) = match self {
+            Self::Command(command) => return run_command(command, load).await,
+            Self::Remote {
+                config,
+                identity,
+                keep,
+            } => (config.clone(), *identity, *keep),
+        };
+        // Opened for each attempt, so that a missing or rotated secret needs no restart.
+        let storage = tokio::task::spawn_blocking(move || config.open_backup_remote()).await??;
+        let upload = Upload {
+            storage: storage.context("backup.remote is not configured")?,
+            identity,
+            path: load.path.clone(),
+            keep,
+            now_ms: now_ms(),
+        };
+        let uploaded = tokio::time::timeout(COPY_TIMEOUT, upload.run()).await;
+        uploaded.context("the upload timed out after 1 hour")?
     }
+}
+
+async fn run_command(command: &[String], load: &Load) -> anyhow::Result<()> {
+    let mut words = command.iter().map(|word| filled(word, load));
+    let program = words.next().context("backup.copy_command is empty")?;
+    let shown = program.display();
+    let output = Command::new(&program)
+        .args(words)
+        .stdin(Stdio::null())
+        .kill_on_drop(true)
+        .output();
+    let output = tokio::time::timeout(COPY_TIMEOUT, output)
+        .await
+        .with_context(|| format!("{shown} timed out after 1 hour"))?
+        .with_context(|| format!("cannot run {shown}"))?;
+    let complaint = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    let from = complaint.len().saturating_sub(COMPLAINT_BYTES_MAX);
+    let end = &complaint[complaint.ceil_char_boundary(from)..];
+    ensure!(output.status.success(), "{shown}: {}: {end}", output.status);
+    Ok(())
 }
 
 /// A word of the command with the backup filled in, whose path need not be text.

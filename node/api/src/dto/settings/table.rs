@@ -173,6 +173,14 @@ settings! {
         /// disabled by default.
         incentives: IncentivesSection = IncentivesSection::default(), Input::Incentives, "Incentives";
     }
+    "History" {
+        /// Number of days with work for which the ledger keeps full detail: 100 to 36500, or 0 for
+        /// the default of 120. Older months are moved to the archive and are still served.
+        history_days: u32 = 0, Number(0), "Full detail (days)", "Enter 0 for the default of 120 days.";
+        /// Whether the ledger keeps all history instead of moving it to the archive.
+        history_forever: bool = false,
+            Switch(&[("false", "Move to the archive"), ("true", "Keep in the ledger")]), "Older history";
+    }
     "Accounts" {
         /// Account registration policy: "open" (anyone can register), "approved" (anyone can
         /// register, but an operator must approve each account) or "closed".

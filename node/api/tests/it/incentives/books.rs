@@ -99,8 +99,8 @@ async fn only_the_export_of_a_pool_that_had_incentives_has_another_form() -> Res
     assert_eq!(never, json!([1, "accounts entry head line miner", false]));
     let scene = Scene::credited(BOB).await?;
     set_rules(&scene.pool, None)?;
-    let kinds = "accounts bonus bonus_part credit entry head line miner rules";
-    assert_eq!(form(&scene.pool, "").await?, json!([2, kinds, true]));
+    let kinds = "accounts bonus bonus_part credit entry head line miner rules work";
+    assert_eq!(form(&scene.pool, "").await?, json!([3, kinds, true]));
     let part = form(&scene.pool, "?miner=xet:bob").await?;
     assert_eq!(part, json!([2, "entry head line", true]));
     Ok(())

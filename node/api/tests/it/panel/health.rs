@@ -138,6 +138,8 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
     let hours = |hours: i64| NOW_MS.cast_signed() / 1_000 + hours * 3_600;
     #[rustfmt::skip]
     let table = [
+        ("disk_until_full_seconds", 14 * 86_400, 13 * 86_400, "DiskFillingUp"),
+        ("backup_disk_until_full_seconds", 14 * 86_400, 13 * 86_400, "DiskFillingUp"),
         ("backup_newest_timestamp_seconds", hours(-6), hours(-7), "BackupOld"),
         ("backup_failures_total", 0, 1, "BackupOld"),
         ("api_certificate_expires_timestamp_seconds", hours(336), hours(335), "CertificateExpiring"),

@@ -163,6 +163,8 @@ async fn what_could_lose_the_cluster_stays_on_the_socket() -> anyhow::Result<()>
     for path in [
         "/ledger/export",
         "/ledger/verify",
+        "/ledger/verify/progress",
+        "/ledger/archive",
         "/payouts/reconciliation",
         "/node",
         "/cluster",

@@ -1,6 +1,8 @@
 //! Rebates, commissions and bonuses computed again, by the documented formulas and not by the ledger's
 //! code, and compared with the journal, which comes before them in an export.
 
+mod standing;
+
 use std::collections::BTreeMap;
 
 use raftpool_api::dto::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
@@ -26,6 +28,7 @@ pub(super) struct Recount {
     miners: BTreeMap<String, Booked>,
     days: BTreeMap<u64, PassedOn>,
     bonuses: BTreeMap<u64, Shared>,
+    work: standing::DailyWork,
     credits: u64,
     problems: Vec<String>,
 }
@@ -94,6 +97,7 @@ impl Recount {
                 self.bonuses.insert(bonus.day, Shared { bonus, work, paid });
             }
             ExportRow::BonusPart(part) => self.part(part),
+            ExportRow::Work(work) => self.work.add(work),
             ExportRow::Credit(credit) => self.credit(credit),
             ExportRow::Accounts { .. } | ExportRow::Miner { .. } => {}
         }
@@ -132,6 +136,7 @@ impl Recount {
     fn credit(&mut self, credit: &CreditRow) {
         let (miner, day, fee) = (credit.miner.as_str(), credit.day, credit.fee_atomic.0);
         self.credits += 1;
+        self.problems.extend(self.work.problem(credit));
         for (kind, due) in [
             (RebatesPaid, credit.rebate_atomic.0),
             (CommissionsPaid, credit.commission_atomic.0),

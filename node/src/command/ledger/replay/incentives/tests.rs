@@ -182,6 +182,8 @@ fn a_figure_that_a_credit_or_a_bonus_did_not_come_from_is_found() {
         ("rules", "/address_rebates_bps/m2", 1, "m2, day"),
         ("rules", "/referral_bps", 1, "m1, day"),
         ("rules", "/pot_bps", 1, "not match the rules"),
+        ("work", "/work", 1 << 40, "the daily work gives"),
+        ("credit", "/loyal_days", 1, "the daily work gives"),
         ("credit", "/rebate_bps", 1, "not match the rules"),
         ("credit", "/rebate_atomic", 1, "rebates_paid is"),
         ("credit", "/to_referrer_atomic", 1, "all referrers"),

@@ -1,0 +1,63 @@
+//! Moving old history from the ledger to an archive of immutable files (promise P8).
+//!
+//! A segment is a calendar month that can no longer change. It is sealed with the hashes of its files,
+//! marked as stored once those are as durable as the ledger, and then pruned in small steps that replace
+//! its records with summaries. Views read pruned history through an [`Archive`]. Commands never do, so
+//! applying the log does not depend on a file.
+
+mod pages;
+pub(crate) mod prune;
+mod read;
+mod rows;
+pub(crate) mod segments;
+mod source;
+mod statement;
+mod table;
+pub(crate) mod verify;
+mod view;
+
+pub use crate::command::{ArchiveFile, SegmentRange};
+pub use crate::version::known::ARCHIVE_VERSION;
+pub use prune::RECORDS_PER_STEP;
+pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState};
+pub use statement::DayTotal;
+pub use table::{Column, ColumnKind, ContentHash, Row, Table, Value};
+pub use view::{ArchiveStep, Segment, Stage, month_name};
+
+use crate::Rejection;
+use crate::check::invalid;
+use crate::command::Settings;
+
+/// Days of full detail when the settings name none.
+pub const HISTORY_DAYS_DEFAULT: u32 = 120;
+/// The fewest days of full detail: the daily run reads the work of 90 days from the ledger.
+pub const HISTORY_DAYS_MIN: u32 = 100;
+/// The most days that the settings can name.
+pub const HISTORY_DAYS_MAX: u32 = 36_500;
+
+/// For how many days with work the ledger keeps full detail; `None` if it never prunes.
+pub fn history_days(settings: &Settings) -> Option<u32> {
+    match settings.history_days {
+        _ if settings.history_forever => None,
+        0 => Some(HISTORY_DAYS_DEFAULT),
+        days => Some(days),
+    }
+}
+
+/// Whether something is set that a program without the archive would lose.
+pub(crate) fn is_configured(settings: &Settings) -> bool {
+    settings.history_days != 0 || settings.history_forever
+}
+
+pub(crate) fn check_settings(settings: &Settings) -> Result<(), Rejection> {
+    match settings.history_days {
+        0 | HISTORY_DAYS_MIN..=HISTORY_DAYS_MAX => Ok(()),
+        _ => Err(invalid(
+            "history_days",
+            format!(
+                "must be {HISTORY_DAYS_MIN} to {HISTORY_DAYS_MAX}, or 0 for the default of \
+                 {HISTORY_DAYS_DEFAULT}"
+            ),
+        )),
+    }
+}

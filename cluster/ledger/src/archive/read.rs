@@ -1,0 +1,338 @@
+//! Reading history across the boundary between the archive and the ledger.
+//!
+//! Everything below the boundary comes from the archive, also while pruning is under way, so a reader
+//! never sees half a step. A question that stays above the boundary opens no file.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow::{self, Break, Continue};
+use std::ops::Range;
+
+use raftpool_proto::ledger::{self as row, EntryKind, PrunePhase};
+
+use super::rows::{self, Cells, kind_number, number_at, place_at};
+use super::table::Value::{Text, Unsigned};
+use super::table::{Row, Table, Value};
+use super::view::Segment;
+use crate::blocks::weights::Weight;
+use crate::command::{Payee, SegmentRange};
+use crate::incentives::{day_of, start_ms};
+use crate::reader::{LedgerView, Result};
+use crate::record::{damaged, each};
+use crate::series::step::{Owner, Step};
+use crate::state::Direction;
+use crate::view::{EntryPlace, SPANS_MAX, SeriesQuery, Span};
+use crate::{StateError, key};
+
+impl LedgerView<'_> {
+    /// The newest segment that is read from the archive; all zero without one.
+    pub(crate) fn boundary(&self) -> Result<SegmentRange> {
+        let head = self.load(key::archive_head())?;
+        Ok(head.and_then(|head| head.boundary).unwrap_or_default())
+    }
+
+    /// Visits the rows from `start` on that share its first `fixed` values. Returns whether `visit` broke.
+    pub(super) fn scan_archive(
+        &self,
+        segment: &Segment,
+        table: Table,
+        (start, fixed): (&[Value], usize),
+        mut visit: impl FnMut(Row) -> Result<ControlFlow<()>>,
+    ) -> Result<bool> {
+        let file = segment.file(table).ok_or_else(|| damaged("segment"))?;
+        if file.rows == 0 {
+            return Ok(false);
+        }
+        let failed = |source: super::ArchiveError| StateError::Archive {
+            file: file.name.clone(),
+            source,
+        };
+        let Some(archive) = self.state.archive() else {
+            return Err(failed("this reader has no access to the archive".into()));
+        };
+        let mut result = Ok(Continue(()));
+        let scanned = archive.scan(file, table, start, &mut |row| {
+            if !table.fits(&row) {
+                result = Err(failed("a row has unexpected columns".into()));
+            } else if row.get(..fixed) != start.get(..fixed) {
+                return Break(());
+            } else {
+                result = visit(row);
+            }
+            result.as_ref().map_or(Break(()), |flow| *flow)
+        });
+        scanned.map_err(failed)?;
+        Ok(result?.is_break())
+    }
+
+    /// The first rows from `start` on that share its first `fixed` values.
+    fn archived_rows(
+        &self,
+        segment: &Segment,
+        table: Table,
+        start: (&[Value], usize),
+        limit: usize,
+    ) -> Result<Vec<Row>> {
+        let mut found = Vec::new();
+        if limit > 0 {
+            self.scan_archive(segment, table, start, |row| {
+                found.push(row);
+                Ok(flow(found.len() < limit))
+            })?;
+        }
+        Ok(found)
+    }
+
+    fn archived_segment(&self, number: u64) -> Result<Segment> {
+        self.segment(number)?.ok_or_else(|| damaged("segment"))
+    }
+
+    /// The segments up to the boundary, oldest first.
+    fn archived_segments(&self) -> Result<Vec<Segment>> {
+        let mut segments = self.segments()?;
+        let last = self.boundary()?.number;
+        segments.retain(|segment| segment.range.number <= last);
+        Ok(segments)
+    }
+
+    /// The segments that can have a miner's records of one kind, newest first.
+    pub(super) fn segments_of(
+        &self,
+        miner: u64,
+        count: impl Fn(&row::MinerSummary) -> u64,
+    ) -> Result<Vec<Segment>> {
+        let Some(head) = self.load(key::archive_head())? else {
+            return Ok(Vec::new());
+        };
+        let mut numbers = Vec::new();
+        // Its summaries are incomplete.
+        if head.phase() != PrunePhase::Done {
+            numbers.push(head.boundary.unwrap_or_default().number);
+        }
+        let summaries = self.page_back(key::summaries_of(miner), usize::MAX, |key, it| {
+            Ok(key::number_at_end(key).filter(|_| count(&it) > 0))
+        })?;
+        numbers.extend(summaries.into_iter().flatten());
+        numbers.dedup();
+        let segment = |number| self.archived_segment(number);
+        numbers.into_iter().map(segment).collect()
+    }
+
+    /// Visits the journal's entries in order, from a log index on or after one of its entries.
+    pub(crate) fn each_entry(
+        &self,
+        index: u64,
+        after: Option<EntryKind>,
+        mut visit: impl FnMut(row::JournalEntry) -> Result<ControlFlow<()>>,
+    ) -> Result<()> {
+        let end_index = self.boundary()?.end_index;
+        if index < end_index {
+            let kind = after.map_or(0, |kind| kind_number(kind) + 1);
+            let start = [Unsigned(index), Unsigned(kind)];
+            for segment in self.archived_segments()? {
+                let read = |row| visit(rows::read_entry(row)?);
+                if index < segment.range.end_index
+                    && self.scan_archive(&segment, Table::Entries, (&start, 0), read)?
+                {
+                    return Ok(());
+                }
+            }
+        }
+        let stored = match after {
+            Some(kind) if index >= end_index => key::journal_entries_after(index, kind),
+            _ => key::journal_entries_from(index.max(end_index)),
+        };
+        each(self.state, stored, Direction::Ascending, |_, it| visit(it))
+    }
+
+    /// The entries at these places, in the same order.
+    pub(crate) fn entries_at(&self, places: &[EntryPlace]) -> Result<Vec<row::JournalEntry>> {
+        let end_index = self.boundary()?.end_index;
+        let old = places.iter().filter(|(index, _)| *index < end_index);
+        let mut old: BTreeMap<EntryPlace, Option<row::JournalEntry>> =
+            old.map(|place| (*place, None)).collect();
+        let segments = match old.is_empty() {
+            true => Vec::new(),
+            false => self.archived_segments()?,
+        };
+        for segment in segments {
+            let indexes = segment.range.first_index..segment.range.end_index;
+            let mut wanted = old.keys().map(|it| it.0).filter(|it| indexes.contains(it));
+            let Some(first) = wanted.next() else { continue };
+            let last = wanted.next_back().unwrap_or(first);
+            self.scan_archive(&segment, Table::Entries, (&[Unsigned(first)], 0), |row| {
+                let place = place_at(&row, 0)?;
+                if let Some(found) = old.get_mut(&place) {
+                    *found = Some(rows::read_entry(row)?);
+                }
+                Ok(flow(place.0 <= last))
+            })?;
+        }
+        let entry = |place: &EntryPlace| -> Result<row::JournalEntry> {
+            let entry = match old.remove(place) {
+                Some(archived) => archived,
+                None => self.load(key::journal_entry(place.0, place.1))?,
+            };
+            entry.ok_or_else(|| damaged("entry"))
+        };
+        places.iter().map(entry).collect()
+    }
+
+    /// The lines of an entry with their miners' numbers, after the miner `after`.
+    pub(crate) fn lines_of(
+        &self,
+        (index, kind): EntryPlace,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, row::JournalLine)>> {
+        if index >= self.boundary()?.end_index {
+            return self.page(key::journal_lines(index, kind, after), limit, |key, it| {
+                let miner = key::miner_of_line(key).ok_or_else(|| damaged("miner journal line"))?;
+                Ok((miner, it))
+            });
+        }
+        let mut segments = self.archived_segments()?.into_iter();
+        let segment = segments.find(|segment| index < segment.range.end_index);
+        let segment = segment.ok_or_else(|| damaged("segment"))?;
+        let start = [index, kind_number(kind), after.saturating_add(1)].map(Unsigned);
+        let found = self.archived_rows(&segment, Table::Lines, (&start, 2), limit)?;
+        let line = |row: Row| (number_at(&row, 2), rows::read_line(row));
+        Ok(found.into_iter().map(line).collect())
+    }
+
+    /// The log index of the first archived entry that began at a time or later.
+    pub(crate) fn first_archived_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
+        let (mut first, day) = (None, day_of(time_ms));
+        if day >= self.boundary()?.end_day {
+            return Ok(None);
+        }
+        for segment in self.archived_segments()? {
+            if first.is_none() && day < segment.range.end_day {
+                self.scan_archive(&segment, Table::Entries, (&[], 0), |row| {
+                    let entry = rows::read_entry(row)?;
+                    first = (entry.time_ms >= time_ms).then_some(entry.index);
+                    Ok(flow(first.is_none()))
+                })?;
+            }
+        }
+        Ok(first)
+    }
+
+    /// The pruned weights of a block, from the miner `first` on.
+    pub(crate) fn archived_weights(
+        &self,
+        block: &row::Block,
+        first: u64,
+        limit: usize,
+    ) -> Result<Vec<Weight>> {
+        let segment = self.archived_segment(block.weights_segment)?;
+        let start = [block.number, first].map(Unsigned);
+        let found = self.archived_rows(&segment, Table::Weights, (&start, 1), limit)?;
+        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 3).wide());
+        Ok(found.into_iter().map(weight).collect())
+    }
+
+    /// The pruned payees of a payout.
+    pub(crate) fn archived_payees(&self, id: u64, pruned: row::PayeeSummary) -> Result<Vec<Payee>> {
+        let segment = self.archived_segment(pruned.segment)?;
+        let start = [Unsigned(id)];
+        let found = self.archived_rows(&segment, Table::Payouts, (&start, 1), usize::MAX)?;
+        if found.len() as u64 != pruned.payees {
+            return Err(damaged("archived payees"));
+        }
+        let payee = |row: Row| {
+            let mut cells = Cells::after(row, 2);
+            Payee {
+                address: cells.text(),
+                debit_atomic: cells.unsigned(),
+                transfer_atomic: cells.unsigned(),
+            }
+        };
+        Ok(found.into_iter().map(payee).collect())
+    }
+
+    /// The IDs of a miner's pruned payouts below `before`: at least the newest `limit`, in any order.
+    pub(crate) fn pruned_payout_ids(
+        &self,
+        miner: u64,
+        before: u64,
+        limit: usize,
+    ) -> Result<Vec<u64>> {
+        let (mut ids, summaries) = (Vec::new(), key::summaries_of(miner));
+        each(self.state, summaries, Direction::Descending, |_, it| {
+            ids.extend(it.payout_ids.into_iter().filter(|id| *id < before));
+            Ok(flow(ids.len() < limit))
+        })?;
+        Ok(ids)
+    }
+
+    /// A miner's archived credits of some days with their parties, newest first.
+    pub(crate) fn archived_credits(
+        &self,
+        miner: u64,
+        days: Range<u64>,
+        limit: usize,
+    ) -> Result<Vec<(row::Credit, Vec<u64>)>> {
+        let (owner, count) = ([Unsigned(miner)], |it: &row::MinerSummary| it.credits);
+        let found = self.archived_days(Table::Credits, &owner, count, days, limit)?;
+        found.into_iter().map(rows::read_credit).collect()
+    }
+
+    /// The series of a miner or worker, including its archived days.
+    pub(crate) fn whole_series(
+        &self,
+        owner: Owner<'_>,
+        running: Option<row::RunningSpan>,
+        query: SeriesQuery,
+    ) -> Result<Vec<Span>> {
+        let (table, prefix) = match (query.step, owner) {
+            (Step::Day, Owner::Miner(miner)) => (Table::DailyWork, vec![Unsigned(miner)]),
+            (Step::Day, Owner::Worker(miner, name)) => {
+                (Table::WorkerWork, vec![Unsigned(miner), Text(name.into())])
+            }
+            _ => return self.series(owner, running, query),
+        };
+        let (end_day, day_ms) = (self.boundary()?.end_day, Step::Day.length_ms());
+        let since_ms = query.since_ms.max(start_ms(end_day));
+        let recent = self.series(owner, running, SeriesQuery { since_ms, ..query })?;
+        let days = query.since_ms.div_ceil(day_ms)..query.before_ms.div_ceil(day_ms).min(end_day);
+        let count = |it: &row::MinerSummary| it.work_records;
+        let limit = SPANS_MAX.saturating_sub(recent.len());
+        let old = self.archived_days(table, &prefix, count, days, limit)?;
+        let old = old.into_iter().rev();
+        let old = old.map(|row| rows::read_work(row, prefix.len()));
+        old.chain(recent.into_iter().map(Ok)).collect()
+    }
+
+    /// The newest rows of a table whose key is an owner and a day, newest first.
+    fn archived_days(
+        &self,
+        table: Table,
+        owner: &[Value],
+        count: impl Fn(&row::MinerSummary) -> u64,
+        days: Range<u64>,
+        limit: usize,
+    ) -> Result<Vec<Row>> {
+        let mut found = Vec::new();
+        if days.is_empty() || limit == 0 {
+            return Ok(found);
+        }
+        for segment in self.segments_of(number_at(owner, 0), count)? {
+            let range = segment.range;
+            if found.len() < limit && range.first_day < days.end && days.start < range.end_day {
+                let month =
+                    self.archived_rows(&segment, table, (owner, owner.len()), usize::MAX)?;
+                let is_wanted = |row: &Row| days.contains(&number_at(row, owner.len()));
+                found.extend(month.into_iter().rev().filter(is_wanted));
+            }
+        }
+        found.truncate(limit);
+        Ok(found)
+    }
+}
+
+pub(super) fn flow(continues: bool) -> ControlFlow<()> {
+    match continues {
+        true => Continue(()),
+        false => Break(()),
+    }
+}

@@ -1,0 +1,111 @@
+//! The interface through which views read the archive, and the wrappers that attach it to a state.
+
+use std::borrow::Cow;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use super::table::{Row, Table, Value};
+use crate::cluster::{
+    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
+};
+use crate::coin::CoinId;
+use crate::command::{ArchiveFile, Command};
+use crate::state::{Direction, Visit};
+use crate::{Cluster, StateError, StateRead};
+
+/// Why a file cannot be read.
+pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
+
+/// The files of the archive, of all coins.
+pub trait Archive: Send + Sync {
+    /// Visits the rows of a file in order until `visit` breaks, beginning with the first row whose leading
+    /// values are not less than `start`. It blocks, and `visit` does not call it again.
+    ///
+    /// # Errors
+    /// When the file is missing or does not have its hash.
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        table: Table,
+        start: &[Value],
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError>;
+}
+
+/// A state whose views continue into the archive.
+pub struct ArchivedState<'a> {
+    state: &'a dyn StateRead,
+    archive: &'a dyn Archive,
+}
+
+impl<'a> ArchivedState<'a> {
+    /// Attaches an archive to a state.
+    pub fn new(state: &'a dyn StateRead, archive: &'a dyn Archive) -> Self {
+        Self { state, archive }
+    }
+}
+
+impl StateRead for ArchivedState<'_> {
+    fn coin(&self) -> CoinId {
+        self.state.coin()
+    }
+
+    fn archive(&self) -> Option<&dyn Archive> {
+        Some(self.archive)
+    }
+
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
+        self.state.get(key)
+    }
+
+    fn scan(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        direction: Direction,
+        visit: Visit<'_>,
+    ) -> Result<(), StateError> {
+        self.state.scan(start, end, direction, visit)
+    }
+}
+
+/// A cluster handle whose reads continue into the archive.
+pub struct ArchivedCluster {
+    cluster: Arc<dyn Cluster>,
+    archive: Arc<dyn Archive>,
+}
+
+impl ArchivedCluster {
+    /// Attaches an archive to a handle.
+    pub fn new(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Self {
+        Self { cluster, archive }
+    }
+
+    /// The same, as a handle.
+    pub fn of(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
+        Arc::new(Self::new(cluster, archive))
+    }
+}
+
+impl Cluster for ArchivedCluster {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        self.cluster.propose(command)
+    }
+
+    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+        self.cluster
+            .read(&mut |state| query(&ArchivedState::new(state, &*self.archive)))
+    }
+
+    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
+        self.cluster.linearize()
+    }
+
+    fn leadership(&self) -> Leadership {
+        self.cluster.leadership()
+    }
+
+    fn watch(&self) -> BoxStream<ClusterEvent> {
+        self.cluster.watch()
+    }
+}

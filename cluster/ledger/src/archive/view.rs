@@ -1,0 +1,217 @@
+//! The segments of the archive, and which one is due.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger::{self as row, CreditPhase, SegmentStage, block, payout};
+
+use super::table::Table;
+use super::{ARCHIVE_VERSION, history_days};
+use crate::blocks::is_done;
+use crate::command::{ArchiveFile, BonusPeriod, SegmentRange};
+use crate::incentives::{Period, date_of, start_ms};
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::record::{each, keys};
+use crate::series::step::{Owner, Step};
+use crate::state::Direction;
+
+/// Where a segment stands.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// Its files are chained into the ledger.
+    Sealed,
+    /// Its files are as durable as the ledger.
+    Stored,
+    /// It is read from the archive, and its records are being removed.
+    Pruning,
+    /// Only its summaries are left in the ledger.
+    Pruned,
+}
+
+impl Stage {
+    /// Its name in output.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Sealed => "sealed",
+            Self::Stored => "stored",
+            Self::Pruning => "pruning",
+            Self::Pruned => "pruned",
+        }
+    }
+}
+
+/// A month of history in the archive.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Segment {
+    /// What it covers.
+    pub range: SegmentRange,
+    /// One file for each table.
+    pub files: Vec<ArchiveFile>,
+    /// The hash of the previous segment; empty in the first.
+    pub previous_hash: Vec<u8>,
+    /// The hash over the previous one, the range and the files.
+    pub hash: Vec<u8>,
+    /// Where it stands.
+    pub stage: Stage,
+    /// The nodes that had copies when it was stored.
+    pub node_ids: Vec<u64>,
+    /// Whether the remote storage had a copy then.
+    pub is_remote: bool,
+}
+
+impl Segment {
+    /// The file of a table.
+    pub fn file(&self, table: Table) -> Option<&ArchiveFile> {
+        self.files.iter().find(|file| file.table == table.name())
+    }
+
+    pub(super) fn of(segment: row::Segment) -> Self {
+        Self {
+            stage: match segment.stage() {
+                SegmentStage::Sealed => Stage::Sealed,
+                SegmentStage::Stored => Stage::Stored,
+                SegmentStage::Pruning => Stage::Pruning,
+                SegmentStage::Pruned => Stage::Pruned,
+            },
+            range: segment.range.unwrap_or_default(),
+            files: segment.files,
+            previous_hash: segment.previous_hash,
+            hash: segment.hash,
+            node_ids: segment.node_ids,
+            is_remote: segment.is_remote,
+        }
+    }
+}
+
+/// What the leader does next.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ArchiveStep {
+    /// Write the files of this range, and propose `SealSegment`.
+    Seal(SegmentRange),
+    /// Make the files durable, and propose `StoreSegment`.
+    Store(Segment),
+    /// Propose `PruneSegment`.
+    Prune(Segment),
+}
+
+/// The month of a segment, such as `2026-01`.
+pub fn month_name(range: &SegmentRange) -> String {
+    match date_of(range.end_day.saturating_sub(1)) {
+        Some(date) => format!("{:04}-{:02}", date.year(), u8::from(date.month())),
+        None => format!("day-{}", range.end_day),
+    }
+}
+
+/// The archive. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// All segments, oldest first.
+    pub fn segments(&self) -> Result<Vec<Segment>> {
+        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::of(it)))
+    }
+
+    /// One segment.
+    pub fn segment(&self, number: u64) -> Result<Option<Segment>> {
+        Ok(self.load(key::segment(number))?.map(Segment::of))
+    }
+
+    /// What the leader does next; `None` when nothing is due.
+    pub fn archive_step(&self) -> Result<Option<ArchiveStep>> {
+        let newest = self.newest_segment()?;
+        let Some(segment) = newest.filter(|it| it.stage != Stage::Pruned) else {
+            return Ok(self.next_segment()?.map(ArchiveStep::Seal));
+        };
+        Ok(match segment.stage {
+            Stage::Sealed => Some(ArchiveStep::Store(segment)),
+            Stage::Stored if !self.is_expired(segment.range.end_day)? => None,
+            _ => Some(ArchiveStep::Prune(segment)),
+        })
+    }
+
+    /// The range that can be sealed now.
+    pub fn next_segment(&self) -> Result<Option<SegmentRange>> {
+        if self.finalized_version()?.version < ARCHIVE_VERSION {
+            return Ok(None);
+        }
+        let previous = match self.newest_segment()? {
+            Some(segment) if segment.stage != Stage::Pruned => return Ok(None),
+            Some(segment) => segment.range,
+            None => SegmentRange::default(),
+        };
+        let days = key::spans_between(Owner::Pool, Step::Day, previous.end_day, u64::MAX);
+        let first = keys(self.state, days, 1)?.pop();
+        let Some((_, day)) = first.and_then(|key| key.place()) else {
+            return Ok(None);
+        };
+        let end_day = Period::around(BonusPeriod::Month, day).last_day + 1;
+        let run = self.credit_run()?;
+        if !self.is_expired(end_day)? || (run.phase != CreditPhase::Done && run.day < end_day) {
+            return Ok(None);
+        }
+        let end_ms = start_ms(end_day);
+        let last = self.page_back(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
+        let (first_block, first_payout) = (previous.end_block.max(1), previous.end_payout.max(1));
+        Ok(Some(SegmentRange {
+            number: previous.number + 1,
+            first_day: previous.end_day,
+            end_day,
+            first_index: previous.end_index,
+            end_index: last.first().map_or(previous.end_index, |index| index + 1),
+            first_block,
+            end_block: self.first_block_open_at(first_block, end_ms)?,
+            first_payout,
+            end_payout: self.first_payout_open_at(first_payout, end_ms)?,
+        }))
+    }
+
+    pub(crate) fn newest_segment(&self) -> Result<Option<Segment>> {
+        let mut newest = self.page_back(key::segments(), 1, |_, it| Ok(Segment::of(it)))?;
+        Ok(newest.pop())
+    }
+
+    /// Whether the days before this one have left the period of full detail. Only days with work count,
+    /// so a clock that jumps ahead ages nothing.
+    pub(super) fn is_expired(&self, end_day: u64) -> Result<bool> {
+        let Some(days) = self.settings()?.as_ref().and_then(history_days) else {
+            return Ok(false);
+        };
+        let later = key::spans_between(Owner::Pool, Step::Day, end_day, u64::MAX);
+        Ok(keys(self.state, later, days as usize)?.len() == days as usize)
+    }
+
+    /// The first block from a number on that had not ended by a time.
+    fn first_block_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
+        let (mut next, blocks) = (first, key::blocks_between(first, u64::MAX));
+        each(self.state, blocks, Direction::Ascending, |_, found| {
+            let ended_at_ms = match &found.end {
+                Some(block::End::Settled(end)) if is_done(&found) => end.settled_at_ms,
+                Some(block::End::Orphaned(end)) => end.orphaned_at_ms,
+                _ => u64::MAX,
+            };
+            if ended_at_ms >= time_ms {
+                return Ok(ControlFlow::Break(()));
+            }
+            next = found.number + 1;
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(next)
+    }
+
+    /// The same for payouts.
+    fn first_payout_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
+        let (mut next, payouts) = (first, key::payouts_between(first, u64::MAX));
+        each(self.state, payouts, Direction::Ascending, |_, made| {
+            let ended_at_ms = match &made.end {
+                Some(payout::End::Confirmed(end)) => end.confirmed_at_ms,
+                Some(payout::End::Released(end)) => end.released_at_ms,
+                Some(payout::End::Abandoned(end)) => end.abandoned_at_ms,
+                None => u64::MAX,
+            };
+            if ended_at_ms >= time_ms {
+                return Ok(ControlFlow::Break(()));
+            }
+            next = made.id + 1;
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(next)
+    }
+}

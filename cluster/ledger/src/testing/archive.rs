@@ -1,0 +1,139 @@
+//! An archive in memory, and the commands with which a leader fills it.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use super::MemoryCluster;
+use crate::archive::{
+    Archive, ArchiveError, ArchiveFile, ArchiveStep, ContentHash, Row, SegmentRange, Table, Value,
+    month_name,
+};
+use crate::coin::{CoinId, CoinState};
+use crate::command::command::Body;
+use crate::command::{Command, PruneSegment, SealSegment, StoreSegment};
+use crate::view::LedgerView;
+use crate::{Outcome, StateError, cluster, compose};
+
+/// Small and odd, so that pages end everywhere.
+const PAGE_ROWS: usize = 97;
+
+/// An [`Archive`] whose files are lists of rows.
+#[derive(Default)]
+pub struct MemoryArchive {
+    files: Mutex<BTreeMap<String, Vec<Row>>>,
+    scans: AtomicU64,
+}
+
+impl MemoryArchive {
+    /// The command that a leader proposes next, after writing the files that it names.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn next_command(&self, view: &LedgerView<'_>) -> Result<Option<Body>, StateError> {
+        Ok(match view.archive_step()? {
+            None => None,
+            Some(ArchiveStep::Seal(range)) => {
+                let files = Table::ALL.map(|table| self.write(view, &range, table));
+                Some(Body::SealSegment(SealSegment {
+                    range: Some(range),
+                    files: files.into_iter().collect::<Result<_, _>>()?,
+                }))
+            }
+            Some(ArchiveStep::Store(segment)) => Some(Body::StoreSegment(StoreSegment {
+                number: segment.range.number,
+                hash: segment.hash,
+                node_ids: vec![1],
+                is_remote: false,
+            })),
+            Some(ArchiveStep::Prune(segment)) => Some(Body::PruneSegment(PruneSegment {
+                number: segment.range.number,
+                hash: segment.hash,
+            })),
+        })
+    }
+
+    /// Archives and prunes everything of a coin that is due.
+    ///
+    /// # Errors
+    /// When a read or a command fails.
+    pub fn catch_up(&self, cluster: &MemoryCluster, coin: CoinId) -> Result<(), ArchiveError> {
+        while let Some(body) = cluster::read(cluster, |state| {
+            self.next_command(&LedgerView::new(&CoinState::new(state, coin)))
+        })? {
+            let command = Command {
+                coin: coin.field(),
+                ..compose("test", 0, body)
+            };
+            if let Outcome::Rejected(rejection) = cluster.propose_now(command)?.outcome {
+                return Err(rejection.to_string().into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The rows of a file.
+    pub fn rows(&self, file: &ArchiveFile) -> Vec<Row> {
+        self.files().get(&file.name).cloned().unwrap_or_default()
+    }
+
+    /// Loses a file.
+    pub fn remove(&self, file: &ArchiveFile) {
+        self.files().remove(&file.name);
+    }
+
+    /// How often a file was read.
+    pub fn scans(&self) -> u64 {
+        self.scans.load(Ordering::Relaxed)
+    }
+
+    fn files(&self) -> MutexGuard<'_, BTreeMap<String, Vec<Row>>> {
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(
+        &self,
+        view: &LedgerView<'_>,
+        range: &SegmentRange,
+        table: Table,
+    ) -> Result<ArchiveFile, StateError> {
+        let (mut rows, mut hash) = (Vec::new(), ContentHash::new(table));
+        loop {
+            let page = view.segment_rows(range, table, rows.last(), PAGE_ROWS)?;
+            if page.is_empty() {
+                break;
+            }
+            page.iter().for_each(|row| hash.add(row));
+            rows.extend(page);
+        }
+        let coin = view.coin_id().number();
+        let name = format!("{coin}/{}/{}", table.name(), month_name(range));
+        self.files().insert(name.clone(), rows);
+        Ok(ArchiveFile {
+            table: table.name().to_owned(),
+            name,
+            size_bytes: 0,
+            hash: hash.finish().to_vec(),
+            rows: hash.rows(),
+            content_hash: hash.finish().to_vec(),
+        })
+    }
+}
+
+impl Archive for MemoryArchive {
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        _: Table,
+        start: &[Value],
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError> {
+        self.scans.fetch_add(1, Ordering::Relaxed);
+        let files = self.files();
+        let rows = files.get(&file.name).ok_or("the file is missing")?;
+        let first = rows.partition_point(|row| row[..start.len()] < *start);
+        let _ = rows[first..].iter().cloned().try_for_each(visit);
+        Ok(())
+    }
+}

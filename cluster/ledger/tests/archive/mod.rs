@@ -1,0 +1,210 @@
+//! Archiving and pruning lose no history and no money (promise P8), wherever they are interrupted.
+
+pub mod pool;
+
+use std::collections::BTreeSet;
+
+use raftpool_ledger::archive::{Stage, Table, month_name};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::weights::BLOCKS_KEPT;
+use raftpool_ledger::{Checkpoint, StateError, verify, verify_from};
+use rand::prelude::*;
+
+use pool::*;
+
+fn is_rejected(pool: &mut Pool, body: Body) -> bool {
+    matches!(pool.books.run(body), Outcome::Rejected(_))
+}
+
+#[test]
+fn history_and_balances_are_the_same_after_every_step_in_either_coin() {
+    for coin in [CoinId::DEFAULT, SAMPLE_COIN] {
+        let mut pool = Pool::new(coin);
+        let (history, records) = (pool.history(), pool.books.state.pairs().len());
+        let mut steps = 0;
+        while let Some(body) = pool.next() {
+            // The response is lost, and the command is proposed again.
+            for _ in 0..2 {
+                pool.books.done(body.clone());
+                assert_eq!(verify(&pool.books.state).unwrap(), vec![], "step {steps}");
+            }
+            assert!(pool.history() == history, "step {steps}");
+            steps += 1;
+        }
+        assert!(steps > 6, "{steps} steps");
+        let months = pool.segments().into_iter();
+        let months = Vec::from_iter(
+            months.map(|it| format!("{} {}", month_name(&it.range), it.stage.name())),
+        );
+        assert_eq!(months, ["2027-01 pruned", "2027-02 pruned"]);
+        assert!(pool.books.state.pairs().len() < records - 1_000);
+    }
+}
+
+#[test]
+fn pruning_at_random_points_changes_the_effect_of_no_other_command() {
+    for seed in 0..3 {
+        let (mut random, mut pool) = (StdRng::seed_from_u64(seed), Pool::new(CoinId::DEFAULT));
+        let mut unpruned = Pool {
+            books: pool.books.clone(),
+            archive: MemoryArchive::default(),
+        };
+        let mut late = vec![
+            credit_shares(pool.books.index, vec![sample_share("idle", 5, 1_000)]),
+            record_block([2; 32], 2, sample_share("a", 10, 1_000)),
+            confirm(1),
+            confirm(2),
+            Body::ReopenBlock(ReopenBlock {
+                hash: vec![3; 32],
+                reason: "test".into(),
+            }),
+        ];
+        late.shuffle(&mut random);
+        late.push(settle_block([3; 32], 500_000, 3));
+        let mut late = late.into_iter().peekable();
+        while late.peek().is_some() || pool.next().is_some() {
+            if let Some(body) = late.next_if(|_| random.random_bool(0.4)) {
+                let outcome = unpruned.books.run(body.clone());
+                assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+                assert_eq!(pool.books.run(body), outcome);
+            } else if let Some(body) = pool.next() {
+                pool.books.done(body);
+                unpruned.books.index += 1;
+            }
+            assert_eq!(verify(&pool.books.state).unwrap(), vec![], "seed {seed}");
+        }
+        assert!(pool.history() == unpruned.history(), "seed {seed}");
+    }
+}
+
+#[test]
+fn rows_are_sorted_and_stay_the_same_when_old_records_change() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    pool.books.done(pool.next().unwrap());
+    pool.books.mine("idle", 1);
+    pool.books.done(confirm(2));
+    let segment = pool.segments().remove(0);
+    for table in Table::ALL {
+        let written = pool.archive.rows(segment.file(table).unwrap());
+        assert!(!written.is_empty() && written.iter().all(|row| table.fits(row)));
+        assert!(written.is_sorted_by(|a, b| a[..table.key_len()] < b[..table.key_len()]));
+        let now = pool.read(|view| view.segment_rows(&segment.range, table, None, ALL));
+        assert!(now.unwrap() == written, "{table:?}");
+    }
+}
+
+#[test]
+fn recent_pages_open_no_file_and_a_missing_file_is_named() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    pool.catch_up();
+    pool.read(|view| {
+        assert_eq!(view.statement("a", None, 50).unwrap().len(), 50);
+        assert_eq!(view.statement("new", None, 50).unwrap().len(), 1);
+        assert_eq!(view.credits("a", None, 50).unwrap().len(), 50);
+        assert_eq!(view.miner_payouts("a", None, 1).unwrap().len(), 1);
+        assert_eq!(view.stored_payouts(None, ALL).unwrap().len(), 4);
+    });
+    assert_eq!(pool.archive.scans(), 0);
+    let file = pool.segments()[0].file(Table::Statements).unwrap().clone();
+    let without = LedgerView::new(&pool.books.state).statement("idle", None, 9);
+    pool.archive.remove(&file);
+    for result in [without, pool.read(|view| view.statement("idle", None, 9))] {
+        assert!(matches!(result, Err(StateError::Archive { file: name, .. }) if name == file.name));
+    }
+}
+
+#[test]
+fn nothing_is_pruned_before_it_is_stored_and_due() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    assert!(is_rejected(&mut pool, change_settings(keeping(99))));
+    let Some(Body::SealSegment(seal)) = pool.next() else {
+        panic!("January is due");
+    };
+    let mut outside = seal.clone();
+    outside.files[0].name = "../ledger".into();
+    assert!(is_rejected(&mut pool, Body::SealSegment(outside)));
+    pool.books.done(Body::SealSegment(seal));
+    let (number, hash) = (1, pool.segments().remove(0).hash);
+    let discard = Body::DiscardSegment(DiscardSegment {
+        number,
+        hash: hash.clone(),
+    });
+    let prune = Body::PruneSegment(PruneSegment { number, hash });
+    assert!(is_rejected(&mut pool, prune.clone()));
+    pool.books.done(discard.clone());
+    assert_eq!(pool.segments(), vec![]);
+    while pool.segments().first().map(|it| it.stage) != Some(Stage::Stored) {
+        pool.books.done(pool.next().unwrap());
+    }
+    pool.books.done(change_settings(Settings {
+        history_forever: true,
+        ..keeping(100)
+    }));
+    assert!(pool.next().is_none() && is_rejected(&mut pool, prune));
+    pool.books.done(change_settings(keeping(100)));
+    pool.catch_up();
+    assert!(is_rejected(&mut pool, discard));
+
+    // A clock that is years ahead ages nothing, and can be set back, but not into the archive.
+    let now_ms = pool.books.now_ms;
+    pool.books.now_ms += 3_000 * DAY_MS;
+    pool.books.mine("a", 1);
+    assert!(pool.next().is_none());
+    let rewind = |time_ms| {
+        let reason = "test".into();
+        Body::RewindTime(RewindTime { time_ms, reason })
+    };
+    assert!(is_rejected(&mut pool, rewind(FEBRUARY * DAY_MS)));
+    pool.books.done(rewind(now_ms));
+    assert_eq!(verify(&pool.books.state).unwrap(), vec![]);
+}
+
+#[test]
+fn verification_resumes_from_a_checkpoint_and_finds_missing_summaries() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    let mut reports = 0_u64;
+    let full = verify_from(&pool.books.state, None, &mut |_, _| reports += 1).unwrap();
+    assert_eq!(reports, full.entries_read);
+    let checkpoint = Checkpoint::from_bytes(&full.checkpoint.unwrap().to_bytes());
+    pool.books.mine("a", 1);
+    pool.catch_up();
+    let resumed = verify_from(&pool.books.state, checkpoint.as_ref(), &mut |_, _| ()).unwrap();
+    assert_eq!((resumed.violations, resumed.entries_read), (vec![], 1));
+    // The head, a segment, and the summaries of a miner, of a day's credits and of work.
+    for kind in 0x90..=0x94_u8 {
+        let mut damaged = pool.books.state.clone();
+        let key = damaged.pairs().keys().find(|key| key[4] == kind).cloned();
+        damaged.commit([(key.unwrap(), None)].into());
+        assert_ne!(verify(&damaged).unwrap(), vec![], "{kind:x}");
+    }
+}
+
+#[test]
+fn old_weights_wait_for_the_archive() {
+    let mut books = Books::new();
+    let hash = |number: u64| *blake3::hash(&number.to_be_bytes()).as_bytes();
+    for number in 1..=BLOCKS_KEPT + 1 {
+        books.done(record_block(
+            hash(number),
+            number,
+            sample_share("a", 10, 100),
+        ));
+        books.done(settle_block(hash(number), 1_000, number));
+    }
+    assert_ne!(books.view().block_shares(&hash(1), 1_000).unwrap(), vec![]);
+    assert_eq!(verify(&books.state).unwrap(), vec![]);
+}
+
+/// The kinds of command and record that need more days than the golden story has.
+pub fn recorded() -> (BTreeSet<u8>, String) {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    pool.books.done(pool.next().unwrap());
+    let (number, hash) = (1, pool.segments().remove(0).hash);
+    pool.books
+        .done(Body::DiscardSegment(DiscardSegment { number, hash }));
+    pool.catch_up();
+    let kinds = pool.books.state.pairs().keys().map(|key| key[4]).collect();
+    let digest = pool.books.view().digest().unwrap();
+    (kinds, format!("{}\n", blake3::Hash::from(digest)))
+}

@@ -1,0 +1,226 @@
+//! A pool with two eventful months and a hundred quiet days, and everything that can be asked about them.
+
+use raftpool_ledger::archive::{ArchivedState, RECORDS_PER_STEP, Segment};
+use raftpool_ledger::coin::{CoinId, CoinState};
+use raftpool_ledger::series::Step;
+use raftpool_ledger::view::{JournalQuery, LedgerView, SeriesQuery};
+
+pub use crate::incentives::pool::*;
+
+/// 1 February 2027.
+pub const FEBRUARY: u64 = MONDAY + 28;
+pub const MARCH: u64 = FEBRUARY + 28;
+pub const ALL: usize = usize::MAX;
+
+pub struct Pool {
+    pub books: Books,
+    pub archive: MemoryArchive,
+}
+
+pub fn keeping(history_days: u32) -> Settings {
+    Settings {
+        history_days,
+        payout_payees_max: 15,
+        ..settings(rules())
+    }
+}
+
+impl Pool {
+    /// January and February are due. Block 2 has more miners than a step prunes, block 3 is orphaned,
+    /// payout 2 is abandoned, `idle` stops in January, and one account owns `a` and `b`.
+    pub fn new(coin: CoinId) -> Self {
+        let mut books = Books::on(MONDAY + 20, rules());
+        if !coin.is_default() {
+            books.done(add_coin(sample_coin(), sample_coin_settings()));
+            books.coin = coin;
+            books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
+        }
+        books.done(change_settings(keeping(100)));
+        let archive = MemoryArchive::default();
+        let mut pool = Self { books, archive };
+        for miner in ["a", "b", "idle"] {
+            pool.books.mine(miner, 70);
+        }
+        if coin.is_default() {
+            pool.books.own_all(1, &["a", "b"]);
+        }
+        pool.block(1, true);
+        let crowd = (0..RECORDS_PER_STEP + 9).map(|it| sample_share(&format!("m{it}"), 1, 1_000));
+        pool.books.credit_all(crowd.collect());
+        pool.block(2, true);
+        pool.block(3, false);
+        pool.pay(1, true);
+        pool.pay(2, false);
+        for day in MONDAY + 21..MARCH + 102 {
+            pool.books.now_ms = day * DAY_MS;
+            while pool.read(|view| view.is_credit_due(day * DAY_MS).unwrap()) {
+                pool.books.done(STEP);
+            }
+            pool.books.mine("a", 3);
+            pool.books.mine("b", 1 + day % 2);
+            if day == FEBRUARY + 3 || day == MARCH + 90 {
+                let number = if day < MARCH { 3 } else { 4 };
+                pool.block(number + 1, true);
+                pool.pay(number, true);
+            }
+        }
+        pool.books.mine("new", 1);
+        pool
+    }
+
+    fn block(&mut self, number: u8, is_settled: bool) {
+        let (hash, share) = ([number; 32], sample_share("a", 10, 1_000));
+        self.books.done(record_block(hash, number.into(), share));
+        self.books.done(match is_settled {
+            true => settle_block(hash, 900_000_007, number.into()),
+            false => Body::OrphanBlock(OrphanBlock {
+                hash: hash.to_vec(),
+                reason: "test".into(),
+                keeps_weights: true,
+                is_manual: false,
+            }),
+        });
+        if is_settled {
+            self.books.done(distribute_block(hash));
+        }
+    }
+
+    fn pay(&mut self, id: u8, is_confirmed: bool) {
+        let payout_id = u64::from(id);
+        let payee = |address: &str| Payee {
+            address: address.into(),
+            debit_atomic: 2_020,
+            transfer_atomic: 2_000,
+        };
+        self.books.done(Body::ReservePayout(ReservePayout {
+            payout_id,
+            nonce: payout_id,
+            payees: vec![payee("a"), payee("b")],
+            term: 1,
+            ..ReservePayout::default()
+        }));
+        self.books.done(Body::SignPayout(SignPayout {
+            payout_id,
+            tx_hash: vec![id; 32],
+            tx: vec![id; 50],
+            fee_atomic: 7,
+            term: 1,
+            ..SignPayout::default()
+        }));
+        if is_confirmed {
+            return self.books.done(confirm(id));
+        }
+        let pause = |paused| {
+            Body::PausePayouts(PausePayouts {
+                paused,
+                reason: "test".into(),
+                ..PausePayouts::default()
+            })
+        };
+        self.books.done(pause(true));
+        self.books.done(Body::AbandonPayout(AbandonPayout {
+            payout_id,
+            reason: "test".into(),
+            ..AbandonPayout::default()
+        }));
+        self.books.done(pause(false));
+    }
+
+    pub fn read<T>(&self, query: impl FnOnce(&LedgerView<'_>) -> T) -> T {
+        let state = ArchivedState::new(&self.books.state, &self.archive);
+        query(&LedgerView::new(&CoinState::new(&state, self.books.coin)))
+    }
+
+    pub fn next(&self) -> Option<Body> {
+        self.read(|view| self.archive.next_command(view).unwrap())
+    }
+
+    pub fn catch_up(&mut self) {
+        while let Some(body) = self.next() {
+            self.books.done(body);
+        }
+    }
+
+    pub fn segments(&self) -> Vec<Segment> {
+        self.read(|view| view.segments().unwrap())
+    }
+
+    /// The results of all views that read history, as text.
+    pub fn history(&self) -> Vec<String> {
+        self.read(|view| {
+            let mut all = journal(view);
+            for miner in ["a", "b", "idle", "m7", "new"] {
+                all.extend(of_miner(view, miner));
+            }
+            for block in view.blocks(None, ALL).unwrap() {
+                let parts = view.block_parts(&block.hash, 999, Some(1), 1_030).unwrap();
+                assert!(block.number != 2 || parts.len() == 1_030);
+                let weights = view.weights_around(block.number, 1).unwrap();
+                all.push(format!("{parts:?} {:?}", weights.map(|it| it.of(1))));
+            }
+            for payout in view.payouts(None, ALL).unwrap() {
+                all.push(format!("{:?} {:?}", payout.payees, payout.status));
+            }
+            all
+        })
+    }
+}
+
+pub fn confirm(id: u8) -> Body {
+    Body::ConfirmPayout(ConfirmPayout {
+        payout_id: id.into(),
+        tx_hash: vec![id; 32],
+        block_hash: vec![9; 32],
+        topoheight: 40,
+    })
+}
+
+fn journal(view: &LedgerView<'_>) -> Vec<String> {
+    let (mut all, mut after) = (Vec::new(), None);
+    loop {
+        let entries = view.journal(JournalQuery::After(after), 7).unwrap();
+        let Some(last) = entries.last() else { break };
+        after = Some((last.index, last.kind));
+        for entry in entries {
+            let lines = view.journal_lines(&entry, None, ALL).unwrap();
+            let own = view.journal_line(&entry, "b").unwrap();
+            all.push(format!("{entry:?} {lines:?} {own:?}"));
+        }
+    }
+    let since = JournalQuery::Since((FEBRUARY - 1) * DAY_MS);
+    for query in [since, JournalQuery::Block(2), JournalQuery::Payout(3)] {
+        all.push(format!("{:?}", view.journal(query, 30).unwrap()));
+    }
+    let paid = view.journal_of_account(Account::Paid, None, 9).unwrap();
+    all.push(format!("{paid:?} {:?}", view.income(0, 0, ALL).unwrap()));
+    all
+}
+
+fn of_miner(view: &LedgerView<'_>, miner: &str) -> [String; 7] {
+    let days = SeriesQuery {
+        step: Step::Day,
+        since_ms: 0,
+        before_ms: u64::MAX,
+    };
+    let lines = view.statement(miner, None, ALL).unwrap();
+    let before = lines.get(lines.len() * 2 / 3).map(|(entry, _)| entry.index);
+    let year = view.statement_days(miner, 0, u64::MAX).unwrap();
+    let total: i64 = year
+        .values()
+        .filter_map(|it| it.amounts.get(&Account::Mature))
+        .sum();
+    assert_eq!(
+        total as u64,
+        view.miner(miner).unwrap().unwrap().balance_atomic
+    );
+    let payouts = view.miner_payouts(miner, Some(5), 3).unwrap();
+    [
+        format!("{lines:?} {year:?}"),
+        format!("{:?}", view.statement(miner, before, 70).unwrap()),
+        format!("{:?}", view.miner_series(miner, days).unwrap()),
+        format!("{:?}", view.worker_series(miner, "w", days).unwrap()),
+        format!("{:?}", view.credits(miner, Some(MARCH + 2), 35).unwrap()),
+        format!("{:?}", view.credit_party(miner, FEBRUARY).unwrap()),
+        format!("{:?}", Vec::from_iter(payouts.iter().map(|it| it.id))),
+    ]
+}

@@ -1,0 +1,149 @@
+//! The files of a backup: those of its snapshot, its attachments, and its metadata.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::{BackupInfo, FILE_NAME, damaged};
+use crate::error::StoreError;
+use crate::snapshot::{MANIFEST_NAME, SnapshotFiles};
+
+pub(super) const ATTACHMENTS_NAME: &str = "attachments.json";
+
+/// A directory of immutable files that is backed up and restored together with the ledger.
+#[derive(Debug, Clone)]
+pub struct Attachment {
+    /// The name of its subdirectory in a backup.
+    pub name: String,
+    /// Where the node keeps the files; it may be absent. Only files and directories whose names
+    /// consist of ASCII letters, digits and `._-=` and do not begin with a dot are included.
+    pub directory: PathBuf,
+}
+
+/// One file of a backup.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupFile {
+    /// Its path relative to the backup's directory. Only attachments are in subdirectories.
+    pub name: String,
+    /// Its size.
+    pub size_bytes: u64,
+    /// Its BLAKE3 hash, in hexadecimal.
+    pub blake3: String,
+}
+
+/// An entry of `attachments.json`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Attached {
+    pub(super) file: BackupFile,
+    /// The size and modification time of the node's file, by which it is recognized as unchanged.
+    pub(super) source_version: String,
+}
+
+/// What the metadata of a backup says, after checking that it is consistent.
+pub(super) struct Contents {
+    pub(super) info: BackupInfo,
+    pub(super) snapshot: SnapshotFiles,
+    pub(super) attached: Vec<Attached>,
+    metadata: Vec<BackupFile>,
+}
+
+/// Lists every file of a backup, including its metadata. Only the metadata is read.
+///
+/// # Errors
+/// When the metadata is damaged or of a newer version.
+pub fn backup_files(path: &Path) -> Result<(BackupInfo, Vec<BackupFile>), StoreError> {
+    let contents = Contents::read(path)?;
+    let mut files = contents.files();
+    files.extend(contents.metadata);
+    Ok((contents.info, files))
+}
+
+impl BackupFile {
+    /// Reads the file at `path` and compares it with this size and hash. Blocks.
+    ///
+    /// # Errors
+    /// When it cannot be read or differs.
+    pub fn verify(&self, path: &Path) -> Result<(), StoreError> {
+        if Self::read(&self.name, path)? != *self {
+            let problem = format!("`{}` does not match the manifest", self.name);
+            return Err(damaged(path, problem));
+        }
+        Ok(())
+    }
+
+    pub(super) fn read(name: &str, path: &Path) -> Result<Self, StoreError> {
+        let file = File::open(path).map_err(StoreError::file("open", path))?;
+        let mut hasher = blake3::Hasher::new();
+        hasher
+            .update_reader(file)
+            .map_err(StoreError::file("read", path))?;
+        Ok(Self {
+            name: name.to_owned(),
+            size_bytes: hasher.count(),
+            blake3: hasher.finalize().to_hex().to_string(),
+        })
+    }
+
+    pub(super) fn of_snapshot(snapshot: &SnapshotFiles) -> Vec<Self> {
+        let file = |(name, size_bytes, blake3): (&str, u64, &str)| Self {
+            name: name.to_owned(),
+            size_bytes,
+            blake3: blake3.to_owned(),
+        };
+        snapshot.hashes().map(file).collect()
+    }
+}
+
+impl Contents {
+    pub(super) fn read(path: &Path) -> Result<Self, StoreError> {
+        let info = BackupInfo::read(path)?;
+        let snapshot = SnapshotFiles::open(path, info.cluster_id(path)?)?;
+        let sealed = |name: &str, blake3: &str| {
+            let file = BackupFile::read(name, &path.join(name))?;
+            if file.blake3 != blake3 {
+                let problem = format!("{name} has changed since the backup was created");
+                return Err(damaged(path, problem));
+            }
+            Ok::<_, StoreError>(file)
+        };
+        let mut metadata = vec![sealed(MANIFEST_NAME, &info.manifest_blake3)?];
+        let mut attached = Vec::new();
+        if let Some(blake3) = &info.attachments_blake3 {
+            metadata.push(sealed(ATTACHMENTS_NAME, blake3)?);
+            attached = read_attached(path)?;
+        }
+        metadata.push(BackupFile::read(FILE_NAME, &path.join(FILE_NAME))?);
+        Ok(Self {
+            info,
+            snapshot,
+            attached,
+            metadata,
+        })
+    }
+
+    /// All files but the metadata.
+    pub(super) fn files(&self) -> Vec<BackupFile> {
+        let mut files = BackupFile::of_snapshot(&self.snapshot);
+        files.extend(self.attached.iter().map(|attached| attached.file.clone()));
+        files
+    }
+}
+
+/// Whether `name` can be a segment of an attached file's path.
+pub(super) fn is_plain(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
+    !name.is_empty() && !name.starts_with('.') && name.bytes().all(is_allowed)
+}
+
+fn read_attached(path: &Path) -> Result<Vec<Attached>, StoreError> {
+    let file = path.join(ATTACHMENTS_NAME);
+    let bytes = std::fs::read(&file).map_err(StoreError::file("read", &file))?;
+    let attached: Vec<Attached> = serde_json::from_slice(&bytes)
+        .map_err(|error| damaged(path, format!("{ATTACHMENTS_NAME}: {error}")))?;
+    let mut names = attached.iter().map(|attached| attached.file.name.as_str());
+    if let Some(name) = names.find(|name| !name.split('/').all(is_plain)) {
+        return Err(damaged(path, format!("invalid attachment name `{name}`")));
+    }
+    Ok(attached)
+}

@@ -1,0 +1,95 @@
+//! Verification of the ledger, and the state of its archive.
+
+use axum::Router;
+use axum::extract::State;
+use axum::routing::get;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::LedgerView;
+use utoipa::openapi::Object;
+use utoipa::openapi::schema::{ObjectBuilder, Type};
+
+use super::body::Answer;
+use super::changes::Admin;
+use crate::dto::admin::Verified;
+use crate::dto::archive::{ArchiveStatus, VerifyProgress};
+use crate::parameters::{Asked, Kind, takes};
+use crate::paths;
+use crate::problem::Problem;
+use crate::reading::At;
+use crate::typed::shorten;
+
+/// Checks that need the node's files: its checkpoint and its archive. The methods block.
+pub trait Verifier: Send + Sync + 'static {
+    /// Verifies every coin, from the last checkpoint unless `is_full`.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    fn verify(&self, view: &LedgerView<'_>, is_full: bool) -> Result<Verified, StateError>;
+
+    /// The progress of the latest verification.
+    fn progress(&self) -> VerifyProgress;
+
+    /// The segments, and the state of their files.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    fn archive(&self, view: &LedgerView<'_>) -> Result<ArchiveStatus, StateError>;
+}
+
+pub(super) fn router() -> Router<Admin> {
+    Router::new()
+        .route(paths::VERIFY.path(), get(verify))
+        .route(paths::VERIFY_PROGRESS.path(), get(progress))
+        .route(paths::ARCHIVE.path(), get(archive))
+}
+
+takes! {
+    /// The extent of a verification.
+    Extent {
+        /// Whether to ignore the checkpoint and read every archive file.
+        full: Option<bool>,
+    }
+}
+
+/// `GET /admin/v1/ledger/verify?full=`
+async fn verify(State(admin): State<Admin>, asked: Asked<Extent>) -> Answer<At<Verified>> {
+    let (verifier, is_full) = (admin.verifier.clone(), asked.by.full.unwrap_or(false));
+    let reading = admin
+        .reader
+        .read(asked.min_index, move |view| verifier.verify(view, is_full));
+    reading.await
+}
+
+/// `GET /admin/v1/ledger/verify/progress`
+async fn progress(State(admin): State<Admin>, asked: Asked) -> Answer<At<VerifyProgress>> {
+    let progress = admin.verifier.progress();
+    admin
+        .reader
+        .read(asked.min_index, move |_| Ok(progress))
+        .await
+}
+
+/// `GET /admin/v1/ledger/archive`
+async fn archive(State(admin): State<Admin>, asked: Asked) -> Answer<At<ArchiveStatus>> {
+    let verifier = admin.verifier.clone();
+    admin
+        .reader
+        .read(asked.min_index, move |view| verifier.archive(view))
+        .await
+}
+
+impl Kind for bool {
+    fn form() -> Object {
+        ObjectBuilder::new().schema_type(Type::Boolean).build()
+    }
+
+    fn read(name: &str, text: &str) -> Result<Self, Problem> {
+        text.to_ascii_lowercase().parse().map_err(|_| {
+            let problem = format!(
+                "invalid value \"{}\": expected true or false",
+                shorten(text)
+            );
+            Problem::parameter(name, problem)
+        })
+    }
+}

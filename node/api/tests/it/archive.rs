@@ -1,0 +1,86 @@
+//! The same responses before and after history moves to the archive.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use raftpool_api::dto::export::{ExportRow, export};
+use raftpool_api::dto::selection::Selection;
+use raftpool_ledger::archive::{ArchivedCluster, ArchivedState, Table};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::testing::{MemoryArchive, MemoryCluster};
+use raftpool_ledger::view::LedgerView;
+
+use crate::support::{ALICE, BOB, TestPool, keys};
+
+async fn responses(pool: &TestPool) -> Result<Vec<String>> {
+    let block = "01".repeat(32);
+    let mut paths = Vec::from(["journal", "payouts", "payouts/1"].map(String::from));
+    paths.extend(["shares", "proof"].map(|it| format!("blocks/{block}/{it}")));
+    let pages = ["statement", "rewards", "payouts"].map(|it| format!("miners/{ALICE}/{it}"));
+    paths.extend(pages.iter().map(|page| format!("{page}.csv")));
+    paths.extend(pages);
+    paths.push(format!("miners/{ALICE}/yearly.csv?year=2027"));
+    let mut all = Vec::new();
+    for path in paths {
+        let response = pool.get(&format!("/api/v1/{path}")).await?;
+        let text = response.error_for_status()?.text().await?;
+        // Pruning raises the log index with which JSON responses begin.
+        let (_, text) = text.split_once(',').context("empty response")?;
+        all.push(text.to_owned());
+    }
+    Ok(all)
+}
+
+fn exported(pool: &TestPool, archive: &MemoryArchive) -> Result<Vec<ExportRow>> {
+    let (state, mut rows) = (pool.cluster.state(), Vec::new());
+    let state = ArchivedState::new(&state, archive);
+    export(
+        &LedgerView::new(&state),
+        &Selection::default(),
+        &mut |row| {
+            rows.push(row);
+            ControlFlow::Continue(())
+        },
+    )?;
+    Ok(rows.split_off(1))
+}
+
+#[tokio::test]
+async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() -> Result<()> {
+    let (first, archive) = (
+        TestPool::with_accounts().await?,
+        Arc::new(MemoryArchive::default()),
+    );
+    first.confirm(2)?;
+    for _ in 0..140 {
+        first.clock.advance(86_400_000);
+        first.credit(BOB, "rig", 10)?;
+    }
+    let wrap =
+        |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
+    let pool = first.beside(keys(), |_| {}, wrap).await?;
+    let before = (responses(&pool).await?, exported(&pool, &archive)?);
+    let yearly = before.0.last().context("no responses")?;
+    assert!(yearly.contains("\n2027-01-15,block_settled,2,"), "{yearly}");
+
+    archive
+        .catch_up(&pool.cluster, CoinId::DEFAULT)
+        .map_err(anyhow::Error::msg)?;
+    assert_eq!(
+        (responses(&pool).await?, exported(&pool, &archive)?),
+        before
+    );
+    assert!(archive.scans() > 0);
+
+    let segments = LedgerView::new(&pool.cluster.state()).segments()?;
+    let file = segments[0].file(Table::Entries).context("no file")?;
+    archive.remove(file);
+    let problem = pool.problem("/api/v1/journal", 503).await?;
+    assert!(
+        problem["detail"].to_string().contains(&file.name),
+        "{problem}"
+    );
+    let ancient = format!("/api/v1/miners/{ALICE}/yearly.csv?year=1969");
+    pool.problem(&ancient, 400).await.map(drop)
+}

@@ -1,0 +1,249 @@
+//! One node's copy of the archive. Every method blocks.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::fs::{DirBuilder, File, Metadata};
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use parking_lot::Mutex;
+use raftpool_ledger::archive::{Archive, ArchiveError, ContentHash, Row, Table, Value};
+use raftpool_ledger::command::ArchiveFile;
+use raftpool_storage::is_key;
+
+use crate::cache::Cache;
+use crate::error::Failure;
+use crate::format::{Footer, memory_bytes};
+
+const FOOTER_CACHE_BYTES: usize = 16 << 20;
+const ROW_CACHE_BYTES: usize = 64 << 20;
+/// The file being written in a table's directory. Backups and `*.parquet` both skip it.
+const PARTIAL: &str = ".partial";
+const WRONG_SIZE: &str = "its size differs from the one in the ledger";
+const WRONG_HASH: &str = "its hash differs from the one in the ledger";
+
+/// A directory in which each file has the name that the ledger records.
+pub struct ArchiveDirectory {
+    root: PathBuf,
+    /// The latest hash of each file that this process has read in full.
+    hashes: Mutex<BTreeMap<String, (Stamp, [u8; 32])>>,
+    /// Both caches are keyed by the file's hash.
+    footers: Cache<Vec<u8>, Footer>,
+    groups: Cache<(Vec<u8>, usize), Vec<Row>>,
+}
+
+/// Changes when a file is replaced or modified: its inode, size and modification time.
+type Stamp = (u64, u64, i64, i64);
+
+fn stamp_of(file: &Metadata) -> Stamp {
+    (file.ino(), file.len(), file.mtime(), file.mtime_nsec())
+}
+
+impl ArchiveDirectory {
+    /// The directory is created when the first file is written.
+    pub fn new(root: impl Into<PathBuf>) -> Self {
+        Self {
+            root: root.into(),
+            hashes: Mutex::default(),
+            footers: Cache::new(FOOTER_CACHE_BYTES),
+            groups: Cache::new(ROW_CACHE_BYTES),
+        }
+    }
+
+    /// Checks that a file exists, has the right size and is not known to be damaged. It reads the file
+    /// only if it has changed since it was last read.
+    ///
+    /// # Errors
+    /// When the file is missing, damaged or unreadable.
+    pub fn probe(&self, file: &ArchiveFile) -> Result<(), Failure> {
+        let is_known = self.hashes.lock().contains_key(&file.name);
+        match is_known {
+            true => self.open_verified(file).map(drop),
+            false => self.open(file).map(drop),
+        }
+    }
+
+    /// Reads a whole file and compares its hash with the ledger's.
+    ///
+    /// # Errors
+    /// When the file is missing, damaged or unreadable.
+    pub fn check(&self, file: &ArchiveFile) -> Result<(), Failure> {
+        let (opened, stamp) = self.open(file)?;
+        self.rehash(file, &opened, stamp)
+    }
+
+    /// Checks a file's hash, decodes it, and compares its rows with the content hash in the ledger.
+    ///
+    /// # Errors
+    /// When the file is missing, damaged or unreadable.
+    pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), Failure> {
+        self.check(file)?;
+        let (opened, _) = self.open(file)?;
+        let decoded = Footer::read(&opened, table).and_then(|footer| {
+            let mut content = ContentHash::new(table);
+            for group in footer.groups_from(0) {
+                for row in footer.rows(&opened, group)? {
+                    content.add(&row);
+                }
+            }
+            Ok(content)
+        });
+        match decoded {
+            Ok(content) if has_content(file, &content) => Ok(()),
+            Ok(_) => Err(Failure::wrong_rows(&file.name, "its content hash differs")),
+            Err(_) => Err(Failure::wrong_rows(&file.name, "it cannot be decoded")),
+        }
+    }
+
+    pub(crate) fn path(&self, name: &str) -> Result<PathBuf, Failure> {
+        match is_key(name) {
+            true => Ok(self.root.join(name)),
+            false => Err(Failure::damaged(name, "its name is invalid")),
+        }
+    }
+
+    /// Creates the temporary file in the directory of `name`. Only that coin's keeper writes there.
+    pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), Failure> {
+        let path = self.path(name)?.with_file_name(PARTIAL);
+        let parent = path.parent().unwrap_or(&self.root);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(parent);
+        created.map_err(Failure::file("create", parent))?;
+        let mut options = File::options();
+        options.write(true).create(true).truncate(true).mode(0o600);
+        let file = options
+            .open(&path)
+            .map_err(Failure::file("create", &path))?;
+        Ok((file, path))
+    }
+
+    /// Verifies the temporary file and durably gives it the name of `file`.
+    pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), Failure> {
+        let opened = File::open(partial).map_err(Failure::file("open", partial))?;
+        let hash = hash_of(&opened).map_err(Failure::file("read", partial))?;
+        if file.hash != hash {
+            return Err(Failure::damaged(&file.name, WRONG_HASH));
+        }
+        opened.sync_all().map_err(Failure::file("sync", partial))?;
+        let path = self.path(&file.name)?;
+        std::fs::rename(partial, &path).map_err(Failure::file("rename to", &path))?;
+        // Every directory up to the root may be new.
+        let parents = path
+            .ancestors()
+            .skip(1)
+            .take(file.name.split('/').count() + 1);
+        for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
+            let synced = File::open(parent).and_then(|directory| directory.sync_all());
+            synced.map_err(Failure::file("sync", parent))?;
+        }
+        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        let known = (stamp_of(&metadata), hash);
+        self.hashes.lock().insert(file.name.clone(), known);
+        Ok(())
+    }
+
+    /// Opens a file and checks its size.
+    pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), Failure> {
+        let path = self.path(&file.name)?;
+        let opened = File::open(&path).map_err(|error| match error.kind() {
+            ErrorKind::NotFound => Failure::Missing {
+                name: file.name.clone(),
+            },
+            _ => Failure::file("open", &path)(error),
+        })?;
+        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        match metadata.len() == file.size_bytes {
+            true => Ok((opened, stamp_of(&metadata))),
+            false => Err(Failure::damaged(&file.name, WRONG_SIZE)),
+        }
+    }
+
+    /// Opens a file whose hash was checked since it last changed.
+    fn open_verified(&self, file: &ArchiveFile) -> Result<File, Failure> {
+        let (opened, stamp) = self.open(file)?;
+        let known = self.hashes.lock().get(&file.name).copied();
+        match known.filter(|(known, _)| *known == stamp) {
+            Some((_, hash)) if file.hash == hash => {}
+            Some(_) => return Err(Failure::damaged(&file.name, WRONG_HASH)),
+            None => self.rehash(file, &opened, stamp)?,
+        }
+        Ok(opened)
+    }
+
+    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), Failure> {
+        let hash = hash_of(opened);
+        // A file with unreadable sectors must be replaced like one with wrong bytes.
+        let known = (stamp, hash.as_ref().copied().unwrap_or_default());
+        self.hashes.lock().insert(file.name.clone(), known);
+        let path = self.path(&file.name)?;
+        let hash = hash.map_err(Failure::file("read", &path))?;
+        match file.hash == hash {
+            true => Ok(()),
+            false => Err(Failure::damaged(&file.name, WRONG_HASH)),
+        }
+    }
+
+    fn visit_rows(
+        &self,
+        file: &ArchiveFile,
+        table: Table,
+        start: &[Value],
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), Failure> {
+        let opened = self.open_verified(file)?;
+        let footer = self.footers.get_or_load(file.hash.clone(), || {
+            let footer = Footer::read(&opened, table)?;
+            let size_bytes = footer.memory_bytes();
+            Ok::<_, Failure>((footer, size_bytes))
+        })?;
+        let key = match start.first() {
+            Some(Value::Unsigned(key)) => *key,
+            _ => 0,
+        };
+        for group in footer.groups_from(key) {
+            let rows = self.groups.get_or_load((file.hash.clone(), group), || {
+                let rows = footer.rows(&opened, group)?;
+                let size_bytes = memory_bytes(&rows);
+                Ok::<_, Failure>((rows, size_bytes))
+            })?;
+            let first = rows.partition_point(|row| row.iter().take(start.len()).lt(start.iter()));
+            if rows[first..]
+                .iter()
+                .any(|row| visit(row.clone()).is_break())
+            {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Archive for ArchiveDirectory {
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        table: Table,
+        start: &[Value],
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError> {
+        let visited = self.visit_rows(file, table, start, visit);
+        if let Err(Failure::Format(_)) = visited {
+            // The disk may have changed the file silently; recording that has it replaced.
+            self.check(file)?;
+        }
+        Ok(visited?)
+    }
+}
+
+pub(crate) fn has_content(file: &ArchiveFile, content: &ContentHash) -> bool {
+    file.rows == content.rows() && file.content_hash == content.finish()
+}
+
+pub(crate) fn hash_of(file: &File) -> std::io::Result<[u8; 32]> {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update_reader(file)?;
+    Ok(hasher.finalize().into())
+}

@@ -1,0 +1,103 @@
+//! Files written and read through a directory.
+
+use raftpool_ledger::archive::{Column, ColumnKind};
+
+use super::*;
+use crate::segment::write_rows;
+
+const WIDE_MAX: u128 = 10_u128.pow(38) - 1;
+
+/// Three rows share each first column, which crosses the range of `i64`.
+fn row(table: Table, number: u64) -> Row {
+    let value = |(position, column): (usize, &Column)| match column.kind {
+        ColumnKind::Unsigned if position == 0 => Value::Unsigned((1 << 63) - 9 + number / 3),
+        ColumnKind::Unsigned => Value::Unsigned(u64::MAX - 99_999 + number),
+        ColumnKind::Signed => Value::Signed(i64::MIN + number.cast_signed()),
+        ColumnKind::Wide => Value::Wide(WIDE_MAX - u128::from(number)),
+        ColumnKind::Text => Value::Text("é".repeat(number as usize % 3)),
+        ColumnKind::Bytes => Value::Bytes(vec![0xff; number as usize % 3]),
+    };
+    table.columns().iter().enumerate().map(value).collect()
+}
+
+fn write(archive: &ArchiveDirectory, table: Table, rows: &[Row]) -> Result<ArchiveFile, Failure> {
+    write_rows(archive, "coin/table/0001", table, |sink| {
+        rows.iter().cloned().try_for_each(sink)
+    })
+}
+
+fn scan(
+    archive: &ArchiveDirectory,
+    (file, table): (&ArchiveFile, Table),
+    start: &[Value],
+) -> Result<Vec<Row>, String> {
+    let mut rows = Vec::new();
+    let scanned = archive.scan(file, table, start, &mut |row| {
+        rows.push(row);
+        match rows.len() {
+            40 => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        }
+    });
+    scanned.map(|()| rows).map_err(|error| error.to_string())
+}
+
+#[test]
+fn every_table_returns_extreme_values_exactly() {
+    let root = tempfile::tempdir().unwrap();
+    let archive = ArchiveDirectory::new(root.path().join("archive"));
+    for table in Table::ALL {
+        for count in [0, 35] {
+            let rows = Vec::from_iter((0..count).map(|number| row(table, number)));
+            let file = write(&archive, table, &rows).unwrap();
+            archive.check_rows(&file, table).unwrap();
+            assert_eq!(scan(&archive, (&file, table), &[]).unwrap(), rows);
+        }
+    }
+}
+
+#[test]
+fn a_scan_starts_at_its_key_and_continues_across_row_groups() {
+    let root = tempfile::tempdir().unwrap();
+    let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Weights);
+    let rows = Vec::from_iter((0..17_000).map(|number| row(table, number)));
+    let file = write(&archive, table, &rows).unwrap();
+    for first in [0, 8_190, 8_191, 8_192, 16_384, 16_999] {
+        let found = scan(&archive, (&file, table), &rows[first][..2]).unwrap();
+        assert_eq!(found, rows[first..rows.len().min(first + 40)], "{first}");
+    }
+    let found = scan(&archive, (&file, table), &rows[8_192][..1]).unwrap();
+    assert_eq!(found[0], rows[8_190]);
+    let beyond = [Value::Unsigned(u64::MAX)];
+    assert!(scan(&archive, (&file, table), &beyond).unwrap().is_empty());
+}
+
+#[test]
+fn a_value_of_more_than_38_digits_is_an_error() {
+    let root = tempfile::tempdir().unwrap();
+    let mut row = row(Table::Weights, 0);
+    *row.last_mut().unwrap() = Value::Wide(WIDE_MAX + 1);
+    let written = write(&ArchiveDirectory::new(root.path()), Table::Weights, &[row]);
+    assert!(written.unwrap_err().describe().contains("column weight"));
+}
+
+#[test]
+fn a_missing_or_damaged_file_is_named_even_if_its_rows_are_cached() {
+    let root = tempfile::tempdir().unwrap();
+    let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Lines);
+    let file = write(&archive, table, &[row(table, 1)]).unwrap();
+    scan(&archive, (&file, table), &[]).unwrap();
+    let path = root.path().join(&file.name);
+    let mut bytes = std::fs::read(&path).unwrap();
+    bytes[10] ^= 1;
+    std::fs::write(&path, bytes).unwrap();
+    let damaged = format!("archive file {} is damaged: {WRONG_HASH}", file.name);
+    let restarted = ArchiveDirectory::new(root.path());
+    assert_eq!(scan(&restarted, (&file, table), &[]).unwrap_err(), damaged);
+    assert_eq!(archive.check(&file).unwrap_err().to_string(), damaged);
+    assert_eq!(archive.probe(&file).unwrap_err().to_string(), damaged);
+
+    std::fs::remove_file(&path).unwrap();
+    let missing = format!("archive file {} is missing", file.name);
+    assert_eq!(scan(&archive, (&file, table), &[]).unwrap_err(), missing);
+}

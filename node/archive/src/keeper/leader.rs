@@ -1,0 +1,216 @@
+//! The leader's steps: seal, store and prune, and counting the copies of what is pruned.
+
+use futures_util::future::join_all;
+use raftpool_ledger::archive::{ArchiveStep, Segment, Stage, Table, month_name};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    DiscardSegment, PruneSegment, SealSegment, SegmentRange, StoreSegment,
+};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Outcome, compose};
+use raftpool_proto::node::ArchiveRequest;
+use raftpool_proto::node::archive_request::Request;
+use tokio::time::Instant;
+
+use super::{Keeper, Report, Step};
+use crate::error::{Failure, blocking};
+use crate::segment::write_table;
+
+/// Pruning steps before the copies are counted again.
+const PRUNE_STEPS_PER_ROUND: usize = 256;
+/// The pause after a pruning step as a multiple of the step's duration, which leaves the log to shares.
+const PAUSE_FACTOR: u32 = 3;
+/// The limit of `StoreSegment.node_ids`.
+const HOLDERS_MAX: usize = 64;
+
+/// Which segments the members hold.
+struct Census {
+    voters: Vec<u64>,
+    /// The segment hashes of each member that responded.
+    responses: Vec<(u64, Vec<Vec<u8>>)>,
+}
+
+impl Census {
+    fn holders(&self, segment: &Segment) -> Vec<u64> {
+        let responses = self.responses.iter();
+        let holding = responses.filter(|(_, hashes)| hashes.contains(&segment.hash));
+        holding.map(|(node_id, _)| *node_id).collect()
+    }
+
+    fn require_majority(&self, segment: &Segment) -> Result<(), Failure> {
+        let holders = self.holders(segment);
+        let copies = holders.iter().filter(|id| self.voters.contains(id)).count();
+        let (number, voters) = (segment.range.number, self.voters.len());
+        match copies > voters / 2 {
+            true => Ok(()),
+            false => Err(Failure::TooFewCopies {
+                number,
+                copies,
+                voters,
+            }),
+        }
+    }
+}
+
+impl Keeper {
+    pub(super) async fn lead(
+        &mut self,
+        segments: &[Segment],
+        held: &[Segment],
+        step: Option<ArchiveStep>,
+        report: &mut Report,
+    ) -> Result<(), Failure> {
+        let census = self.take_census(segments, held).await;
+        let pruned = segments.iter().filter(|it| it.stage >= Stage::Pruning);
+        let lacking = pruned.filter(|it| census.require_majority(it).is_err());
+        let months = Vec::from_iter(lacking.map(|it| month_name(&it.range)));
+        if self
+            .lacking_copies
+            .exceeds(!months.is_empty(), self.parts.patience)
+        {
+            report.under_replicated = months;
+        }
+        report.is_busy = match step {
+            None => false,
+            Some(ArchiveStep::Seal(range)) => self.seal(range).await.map(|()| true)?,
+            Some(ArchiveStep::Store(segment) | ArchiveStep::Prune(segment)) => {
+                self.advance(&segment, held, &census).await?
+            }
+        };
+        self.scrub_remote(held).await
+    }
+
+    async fn take_census(&self, segments: &[Segment], held: &[Segment]) -> Census {
+        let (members, own_id) = (self.parts.peers.members(), self.node_id());
+        let all = members.voters.iter().chain(&members.learners).copied();
+        let others = Vec::from_iter(all.filter(|id| *id != own_id && !segments.is_empty()));
+        let mut asked = Vec::new();
+        for node_id in &others {
+            let request = Some(Request::SegmentsOfCoin(self.parts.coin.number()));
+            asked.push(self.parts.peers.ask(*node_id, ArchiveRequest { request }));
+        }
+        let mut responses = vec![(
+            own_id,
+            Vec::from_iter(held.iter().map(|it| it.hash.clone())),
+        )];
+        for (node_id, response) in others.into_iter().zip(join_all(asked).await) {
+            responses.extend(response.map(|response| (node_id, response.segment_hashes)));
+        }
+        let voters = members.voters;
+        Census { voters, responses }
+    }
+
+    async fn seal(&self, range: SegmentRange) -> Result<(), Failure> {
+        let mut files = Vec::new();
+        for table in Table::ALL {
+            let parts = self.parts.clone();
+            let writing = blocking(move || {
+                let directory = &parts.holdings.directory;
+                write_table(directory, &*parts.cluster, &parts.coin_name, &range, table)
+            });
+            files.push(writing.await?);
+            self.after(Step::Written);
+        }
+        let (coin, month) = (&self.parts.coin_name, month_name(&range));
+        let range = Some(range);
+        self.propose(
+            Body::SealSegment(SealSegment { range, files }),
+            Step::Sealed,
+        )
+        .await?;
+        tracing::info!(coin, month, "archive segment sealed");
+        Ok(())
+    }
+
+    /// Takes the next step for a sealed segment, and returns whether there was one to take.
+    async fn advance(
+        &mut self,
+        segment: &Segment,
+        held: &[Segment],
+        census: &Census,
+    ) -> Result<bool, Failure> {
+        let (number, hash) = (segment.range.number, segment.hash.clone());
+        let is_in_state = segment.stage < Stage::Pruning;
+        if is_in_state && !held.iter().any(|own| own.hash == hash) {
+            // No source has usable files, but the ledger still has every row to write them again.
+            tracing::warn!(
+                coin = self.parts.coin_name,
+                number,
+                "discarding an archive segment"
+            );
+            let body = Body::DiscardSegment(DiscardSegment { number, hash });
+            return self.propose(body, Step::Discarded).await.map(|()| false);
+        }
+        census.require_majority(segment)?;
+        let mut node_ids = census.holders(segment);
+        if segment.stage == Stage::Stored {
+            // A node without the files cannot serve this history once pruning begins.
+            let is_early = node_ids.len() < census.responses.len();
+            if !self.awaiting_nodes.exceeds(is_early, self.parts.patience) && is_early {
+                return Ok(false);
+            }
+        }
+        if is_in_state {
+            // Also for a stored segment, whose ledger may have been restored from a backup.
+            self.copy_to_remote(segment, true).await?;
+        }
+        if segment.stage == Stage::Sealed {
+            node_ids.truncate(HOLDERS_MAX);
+            let is_remote = self.parts.remote.is_some();
+            let store = StoreSegment {
+                number,
+                hash,
+                node_ids,
+                is_remote,
+            };
+            self.propose(Body::StoreSegment(store), Step::Stored)
+                .await?;
+            self.awaiting_nodes = super::Lasting::default();
+        } else {
+            self.prune(number, hash).await?;
+        }
+        Ok(true)
+    }
+
+    async fn prune(&self, number: u64, hash: Vec<u8>) -> Result<(), Failure> {
+        for _ in 0..PRUNE_STEPS_PER_ROUND {
+            let (started, hash) = (Instant::now(), hash.clone());
+            self.propose(
+                Body::PruneSegment(PruneSegment { number, hash }),
+                Step::Pruned,
+            )
+            .await?;
+            let cluster = &*self.parts.cluster;
+            let segment = read(cluster, |state| LedgerView::new(state).segment(number))?;
+            if segment.is_none_or(|segment| segment.stage == Stage::Pruned) {
+                tracing::info!(
+                    coin = self.parts.coin_name,
+                    number,
+                    "archive segment pruned"
+                );
+                break;
+            }
+            if !cluster.leadership().is_leader() {
+                break;
+            }
+            tokio::time::sleep(started.elapsed() * PAUSE_FACTOR).await;
+        }
+        Ok(())
+    }
+
+    /// An unknown outcome needs no retry here, because the next round reads the ledger again.
+    async fn propose(&self, body: Body, step: Step) -> Result<(), Failure> {
+        let author = format!("node {}", self.node_id());
+        let command = compose(author, self.parts.clock.now_ms(), body);
+        if let Outcome::Rejected(rejection) = self.parts.cluster.propose(command).await?.outcome {
+            return Err(Failure::Rejected(Box::new(rejection)));
+        }
+        self.after(step);
+        Ok(())
+    }
+
+    fn node_id(&self) -> u64 {
+        self.parts.cluster.leadership().node_id
+    }
+}

@@ -1,0 +1,100 @@
+//! The requests between nodes: which segments a node holds, and the bytes of a file.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use raftpool_ledger::archive::Segment;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::ArchiveFile;
+use raftpool_proto::node::archive_request::Request;
+use raftpool_proto::node::{ArchiveRead, ArchiveRequest, ArchiveResponse};
+
+use crate::directory::ArchiveDirectory;
+use crate::error::{Failure, blocking};
+
+/// Small enough not to delay other requests on the same connection.
+const CHUNK_BYTES: u64 = 512 << 10;
+
+/// The members of the cluster, including this node.
+#[derive(Debug, Clone, Default)]
+pub struct Members {
+    /// The IDs of the voters.
+    pub voters: Vec<u64>,
+    /// The IDs of the learners.
+    pub learners: Vec<u64>,
+}
+
+/// The transport to the other nodes.
+pub trait Peers: Send + Sync + 'static {
+    /// The current members.
+    fn members(&self) -> Members;
+
+    /// Has a node's [`Holdings::respond`] handle a request, within a deadline. `None` if there is no
+    /// response; no request changes anything.
+    fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>>;
+}
+
+/// A node's directory, and the segments of each coin that its keepers have verified.
+pub struct Holdings {
+    pub(crate) directory: Arc<ArchiveDirectory>,
+    segments: Mutex<BTreeMap<u32, Vec<Segment>>>,
+}
+
+impl Holdings {
+    /// Holds no segment until a keeper has run.
+    pub fn new(directory: Arc<ArchiveDirectory>) -> Arc<Self> {
+        let segments = Mutex::default();
+        Arc::new(Self {
+            directory,
+            segments,
+        })
+    }
+
+    /// Handles another node's request. What this node lacks yields an empty response.
+    pub async fn respond(self: Arc<Self>, request: ArchiveRequest) -> ArchiveResponse {
+        let responding = blocking(move || {
+            let mut response = ArchiveResponse::default();
+            match request.request {
+                Some(Request::SegmentsOfCoin(coin)) => response.segment_hashes = self.intact(coin),
+                Some(Request::Read(read)) => response.data = self.chunk(read)?,
+                None => {}
+            }
+            Ok(response)
+        });
+        responding.await.unwrap_or_default()
+    }
+
+    pub(crate) fn set(&self, coin: u32, segments: Vec<Segment>) {
+        self.segments.lock().insert(coin, segments);
+    }
+
+    /// Probes the files again, because the leader prunes on the strength of the response.
+    fn intact(&self, coin: u32) -> Vec<Vec<u8>> {
+        let mut segments = self.segments.lock().get(&coin).cloned().unwrap_or_default();
+        let is_intact = |file: &ArchiveFile| self.directory.probe(file).is_ok();
+        segments.retain(|segment| segment.files.iter().all(is_intact));
+        segments.into_iter().map(|segment| segment.hash).collect()
+    }
+
+    fn chunk(&self, read: ArchiveRead) -> Result<Vec<u8>, Failure> {
+        let file = ArchiveFile {
+            name: read.name,
+            size_bytes: read.size_bytes,
+            hash: read.hash,
+            ..ArchiveFile::default()
+        };
+        self.directory.probe(&file)?;
+        let (opened, _) = self.directory.open(&file)?;
+        let length = file
+            .size_bytes
+            .saturating_sub(read.offset_bytes)
+            .min(CHUNK_BYTES);
+        let mut data = vec![0; length as usize];
+        let path = self.directory.path(&file.name)?;
+        let filled = opened.read_exact_at(&mut data, read.offset_bytes);
+        filled.map_err(Failure::file("read", &path))?;
+        Ok(data)
+    }
+}

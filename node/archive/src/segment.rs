@@ -1,0 +1,131 @@
+//! Writes a segment's files from the ledger, and compares files with the ledger. Every function blocks.
+
+use std::fs::File;
+
+use raftpool_ledger::Cluster;
+use raftpool_ledger::archive::{ContentHash, Row, Segment, Table, month_name};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::command::{ArchiveFile, SegmentRange};
+use raftpool_ledger::view::LedgerView;
+
+use crate::directory::{ArchiveDirectory, has_content, hash_of};
+use crate::error::Failure;
+use crate::format::TableWriter;
+
+/// Rows per read, so that no read holds a snapshot of the state for long.
+const PAGE_ROWS: usize = 4_096;
+const EXTENSION: &str = "parquet";
+/// Bytes of the hash in a file's name.
+const NAME_HASH_BYTES: usize = 8;
+
+/// Receives the rows of a table in order.
+pub(crate) type RowSink<'a> = &'a mut dyn FnMut(Row) -> Result<(), Failure>;
+
+/// Writes one table of a segment as `COIN/TABLE/NUMBER-MONTH-HASH.parquet`.
+pub(crate) fn write_table(
+    directory: &ArchiveDirectory,
+    cluster: &dyn Cluster,
+    coin_name: &str,
+    range: &SegmentRange,
+    table: Table,
+) -> Result<ArchiveFile, Failure> {
+    let (number, month) = (range.number, month_name(range));
+    let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
+    write_rows(directory, &stem, table, |sink| {
+        each_row(cluster, range, table, sink)
+    })
+}
+
+pub(crate) fn write_rows(
+    directory: &ArchiveDirectory,
+    stem: &str,
+    table: Table,
+    produce: impl FnOnce(RowSink<'_>) -> Result<(), Failure>,
+) -> Result<ArchiveFile, Failure> {
+    let (out, partial) = directory.create_partial(stem)?;
+    let (mut writer, mut content) = (TableWriter::new(table, out)?, ContentHash::new(table));
+    produce(&mut |row: Row| {
+        content.add(&row);
+        Ok(writer.add(row)?)
+    })?;
+    let metadata = writer.finish()?.metadata();
+    let hash = File::open(&partial).and_then(|written| hash_of(&written));
+    let hash = hash.map_err(Failure::file("read", &partial))?;
+    let file = ArchiveFile {
+        table: table.name().into(),
+        name: format!(
+            "{stem}-{}.{EXTENSION}",
+            hex::encode(&hash[..NAME_HASH_BYTES])
+        ),
+        size_bytes: metadata.map_err(Failure::file("inspect", &partial))?.len(),
+        hash: hash.to_vec(),
+        rows: content.rows(),
+        content_hash: content.finish().to_vec(),
+    };
+    directory.install(&partial, &file)?;
+    Ok(file)
+}
+
+/// Checks that the files of a segment that is not yet being pruned hold exactly this ledger's rows.
+pub(crate) fn compare(
+    directory: &ArchiveDirectory,
+    cluster: &dyn Cluster,
+    segment: &Segment,
+) -> Result<(), Failure> {
+    for (table, file) in Table::ALL.into_iter().zip(&segment.files) {
+        directory.check_rows(file, table)?;
+        let mut content = ContentHash::new(table);
+        each_row(cluster, &segment.range, table, &mut |row: Row| {
+            content.add(&row);
+            Ok(())
+        })?;
+        if !has_content(file, &content) {
+            return Err(Failure::wrong_rows(&file.name, "this node has other rows"));
+        }
+    }
+    Ok(())
+}
+
+/// Renames other files of the same segment number, so that a query over `*.parquet` counts no row twice.
+/// They are kept because after a restore they may be the only record of the history that was lost.
+pub(crate) fn set_aside_others(
+    directory: &ArchiveDirectory,
+    segment: &Segment,
+) -> Result<(), Failure> {
+    let prefix = format!("{:04}-", segment.range.number);
+    for file in &segment.files {
+        let own = directory.path(&file.name)?;
+        let Some(parent) = own.parent() else { continue };
+        for entry in std::fs::read_dir(parent).map_err(Failure::file("list", parent))? {
+            let entry = entry.map_err(Failure::file("list", parent))?;
+            let path = entry.path();
+            let is_table = path.extension().is_some_and(|found| found == EXTENSION);
+            if is_table && path != own && entry.file_name().to_string_lossy().starts_with(&prefix) {
+                let renamed = std::fs::rename(&path, path.with_extension("superseded"));
+                renamed.map_err(Failure::file("rename", &path))?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn each_row(
+    cluster: &dyn Cluster,
+    range: &SegmentRange,
+    table: Table,
+    sink: RowSink<'_>,
+) -> Result<(), Failure> {
+    let mut last: Option<Row> = None;
+    loop {
+        let page = read(cluster, |state| {
+            LedgerView::new(state).segment_rows(range, table, last.as_ref(), PAGE_ROWS)
+        })?;
+        last = page.last().cloned();
+        if last.is_none() {
+            return Ok(());
+        }
+        for row in page {
+            sink(row)?;
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! What the node and `raftpool backup` share: the contents of a backup, and remote backups.
+//!
+//! A remote location holds `backups/OWNER/NAME.json`, an index of one backup's files, and
+//! `files/OWNER/HASH`, each distinct file once. `OWNER` is a cluster ID and a node ID. Only that node
+//! writes or deletes there, from one task, so nodes that share a bucket need no locks.
+
+mod download;
+#[cfg(test)]
+mod tests;
+mod upload;
+
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+use raftpool_ledger::archive::Segment;
+use raftpool_ledger::command::ArchiveFile;
+use raftpool_storage::{Object, Storage, is_key};
+use raftpool_store::{Attachment, BackupFile, BackupInfo, Checks};
+use serde::{Deserialize, Serialize};
+
+use crate::config::Config;
+
+pub(crate) use download::{download, list_remote};
+pub(crate) use upload::Upload;
+
+/// The archive's directory in a backup.
+const ARCHIVE: &str = "archive";
+const INDEX_VERSION: u32 = 1;
+/// How long a remote file counts as verified. Longer than for local files, because providers charge
+/// for downloads.
+const REMOTE_LIFETIME_MS: u64 = 7 * 86_400_000;
+
+/// The directories of immutable files that are backed up and restored together with the ledger.
+pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
+    let (name, directory) = (ARCHIVE.into(), config.archive_directory());
+    vec![Attachment { name, directory }]
+}
+
+/// The files of pruned segments that a backup with these `files` lacks or has damaged.
+pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
+    let is_lacking = |wanted: &&ArchiveFile| {
+        let (name, hash) = (
+            format!("{ARCHIVE}/{}", wanted.name),
+            hex::encode(&wanted.hash),
+        );
+        !files.iter().any(|it| it.name == name && it.blake3 == hash)
+    };
+    let wanted = segments.iter().flat_map(|segment| &segment.files);
+    Vec::from_iter(wanted.filter(is_lacking).map(|file| file.name.clone()))
+}
+
+/// The recent checks of remote files by `node`, which it keeps in its backup directory.
+pub(crate) fn remote_checks(directory: &Path, node: u64, now_ms: u64) -> Checks {
+    let file = directory.join(format!(".verified-remote-node-{node}.json"));
+    Checks::load(file, now_ms, REMOTE_LIFETIME_MS)
+}
+
+/// A backup in a remote location.
+#[derive(Debug, Clone)]
+pub(crate) struct RemoteBackup {
+    owner: String,
+    /// The name of the local backup that it is a copy of.
+    pub(crate) name: String,
+}
+
+/// Everything that is needed to assemble a backup's directory.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Index {
+    version: u32,
+    pub(crate) info: BackupInfo,
+    files: Vec<BackupFile>,
+}
+
+impl RemoteBackup {
+    /// Reads the index. The inner error means that it is damaged or of a newer version.
+    pub(crate) async fn index(&self, storage: &Storage) -> anyhow::Result<anyhow::Result<Index>> {
+        let key = self.index_key();
+        let index = Index::parse(&storage.get(&key).await?);
+        Ok(index.with_context(|| format!("invalid index {storage}/{key}")))
+    }
+
+    fn of_index(object: &Object) -> Option<Self> {
+        let rest = object.key.strip_prefix("backups/")?.strip_suffix(".json")?;
+        let (owner, name) = rest.split_once('/')?;
+        let (owner, name) = (owner.to_owned(), name.to_owned());
+        (!name.contains('/')).then_some(Self { owner, name })
+    }
+
+    fn index_key(&self) -> String {
+        format!("backups/{}/{}.json", self.owner, self.name)
+    }
+
+    fn files_prefix(&self) -> String {
+        format!("files/{}", self.owner)
+    }
+
+    fn file_key(&self, file: &BackupFile) -> String {
+        format!("{}/{}", self.files_prefix(), file.blake3)
+    }
+}
+
+impl Index {
+    fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
+        #[derive(Deserialize)]
+        struct Version {
+            version: u32,
+        }
+        let Version { version } = serde_json::from_slice(bytes)?;
+        ensure!(
+            version <= INDEX_VERSION,
+            "version {version} is not supported: use a newer binary"
+        );
+        let index: Self = serde_json::from_slice(bytes)?;
+        let are_names_valid = index.files.iter().all(|file| is_key(&file.name));
+        ensure!(are_names_valid, "a file name leads out of the backup");
+        Ok(index)
+    }
+}
+
+/// Identifies one version of a listed object in [`Checks`].
+fn subject_of(storage: &Storage, object: &Object) -> String {
+    let Object {
+        key,
+        size_bytes,
+        version,
+    } = object;
+    format!("{storage}/{key} {size_bytes} {version}")
+}

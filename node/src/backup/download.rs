@@ -1,0 +1,60 @@
+//! Finding remote backups, and assembling one as a local directory.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::Context;
+use raftpool_storage::Storage;
+use raftpool_store::Checks;
+
+use super::{RemoteBackup, subject_of};
+use crate::progress::Progress;
+
+/// The backups of all nodes and clusters in a location, ordered by log index.
+pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
+    let indexes = storage.list("backups").await?;
+    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
+    backups.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(backups)
+}
+
+/// Assembles `backup` in `target` and checks each file's hash. A file that `checks` vouches for is
+/// taken from the backup of the same name in `local`, if possible; returns the number of these.
+///
+/// # Errors
+/// When a request fails, or a file is missing or damaged; the error names the file.
+pub(crate) async fn download(
+    storage: &Storage,
+    backup: &RemoteBackup,
+    target: &Path,
+    (local, checks): (&Path, &Checks),
+) -> anyhow::Result<usize> {
+    let index = backup.index(storage).await??;
+    let stored = storage.list(&backup.files_prefix()).await?;
+    let checked = stored
+        .iter()
+        .filter(|object| checks.contains(&subject_of(storage, object)));
+    let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
+    let progress = Progress::bytes("downloading", index.info.size_bytes);
+    let mut skipped = 0;
+    for file in &index.files {
+        let (key, path) = (backup.file_key(file), target.join(&file.name));
+        let own = local.join(&backup.name).join(&file.name);
+        std::fs::create_dir_all(path.parent().unwrap_or(target))
+            .with_context(|| format!("cannot create a directory in {}", target.display()))?;
+        let is_linked = checked.contains(&key)
+            && file.verify(&own).is_ok()
+            && std::fs::hard_link(&own, &path).is_ok();
+        if is_linked {
+            skipped += 1;
+        } else {
+            let name = format!("`{}` of {}", file.name, backup.name);
+            let fetched = storage.get_to_file(&key, &path).await;
+            fetched.with_context(|| format!("cannot download {name}"))?;
+            file.verify(&path)
+                .with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))?;
+        }
+        progress.advance(file.size_bytes);
+    }
+    Ok(skipped)
+}

@@ -1,0 +1,164 @@
+//! Copying a backup to a remote location, and retention there.
+//!
+//! Files are written before the index that names them, and an index is deleted before its files. An
+//! interruption at any point leaves only unreferenced files, which the next upload uses or deletes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use raftpool_storage::{Object, Storage};
+use raftpool_store::{BackupFile, Checks, Identity, backup_files};
+use tokio::task::spawn_blocking;
+
+use super::{INDEX_VERSION, Index, RemoteBackup, remote_checks, subject_of};
+
+/// One attempt to copy a local backup.
+pub(crate) struct Upload {
+    pub(crate) storage: Storage,
+    /// The running node, which owns what it uploads.
+    pub(crate) identity: Identity,
+    /// The local backup.
+    pub(crate) path: PathBuf,
+    /// How many of this node's remote backups to retain.
+    pub(crate) keep: usize,
+    pub(crate) now_ms: u64,
+}
+
+impl Upload {
+    /// Uploads the files that are missing or damaged remotely, and then applies retention.
+    ///
+    /// # Errors
+    /// When the local backup is damaged or a request fails; the upload can be repeated.
+    pub(crate) async fn run(&self) -> anyhow::Result<()> {
+        let (node, now_ms, path) = (self.identity.node_id, self.now_ms, self.path.clone());
+        let name = path.file_name().context("the backup has no name")?;
+        let backup = RemoteBackup {
+            owner: format!("{}-node-{node}", hex::encode(self.identity.cluster_id)),
+            name: name.to_string_lossy().into_owned(),
+        };
+        let (listed, mut checks) = spawn_blocking(move || {
+            let directory = path.parent().unwrap_or(Path::new("."));
+            (backup_files(&path), remote_checks(directory, node, now_ms))
+        })
+        .await?;
+        let (info, files) = listed?;
+        let stored = self.store_files(&backup, &files, &mut checks).await;
+        spawn_blocking(move || checks.save()).await?;
+        let stored = stored?;
+        let index = Index {
+            version: INDEX_VERSION,
+            info,
+            files,
+        };
+        let index = serde_json::to_vec_pretty(&index)?;
+        self.storage.put(&backup.index_key(), index.into()).await?;
+        let pruned = self.prune(&backup, &stored).await;
+        pruned.context("the backup was copied, but old remote backups cannot be deleted")
+    }
+
+    /// Returns all of this node's remote files.
+    async fn store_files(
+        &self,
+        backup: &RemoteBackup,
+        files: &[BackupFile],
+        checks: &mut Checks,
+    ) -> anyhow::Result<Vec<Object>> {
+        let prefix = backup.files_prefix();
+        let before = self.storage.list(&prefix).await?;
+        let before: BTreeMap<&str, &Object> = before.iter().map(|it| (&*it.key, it)).collect();
+        let mut written = BTreeSet::new();
+        for file in files {
+            let key = backup.file_key(file);
+            if written.contains(&key) {
+                continue;
+            }
+            if let Some(object) = before.get(key.as_str()) {
+                if self.is_intact(object, file, checks).await? {
+                    continue;
+                }
+                tracing::warn!(key, "replacing a damaged remote backup file");
+            }
+            self.verify_local(file).await?;
+            let path = self.path.join(&file.name);
+            self.storage.put_file(&key, &path).await?;
+            written.insert(key);
+        }
+        // Each request is signed together with the hash of its body, so an upload counts as a check.
+        let stored = self.storage.list(&prefix).await?;
+        for object in stored.iter().filter(|it| written.contains(&it.key)) {
+            checks.record(subject_of(&self.storage, object));
+        }
+        Ok(stored)
+    }
+
+    async fn is_intact(
+        &self,
+        object: &Object,
+        file: &BackupFile,
+        checks: &mut Checks,
+    ) -> anyhow::Result<bool> {
+        let subject = subject_of(&self.storage, object);
+        if object.size_bytes != file.size_bytes {
+            return Ok(false);
+        }
+        if checks.contains(&subject) {
+            return Ok(true);
+        }
+        let mut hasher = blake3::Hasher::new();
+        let hash = |chunk: &[u8]| {
+            hasher.update(chunk);
+        };
+        match self.storage.read(&object.key, hash).await {
+            Err(error) if error.is_missing() => return Ok(false),
+            read => read?,
+        }
+        let is_intact = hasher.finalize().to_hex().as_str() == file.blake3;
+        if is_intact {
+            checks.record(subject);
+        }
+        Ok(is_intact)
+    }
+
+    /// A damaged file must not be stored under the hash of the intact one.
+    async fn verify_local(&self, file: &BackupFile) -> anyhow::Result<()> {
+        let (file, backup, now_ms) = (file.clone(), self.path.clone(), self.now_ms);
+        let verified = spawn_blocking(move || {
+            let verified = file.verify(&backup.join(&file.name));
+            verified.inspect_err(|_| Checks::of_backup(&backup, now_ms).discard())
+        });
+        Ok(verified.await??)
+    }
+
+    async fn prune(&self, newest: &RemoteBackup, stored: &[Object]) -> anyhow::Result<()> {
+        let prefix = format!("backups/{}", newest.owner);
+        let indexes = self.storage.list(&prefix).await?;
+        let mut kept: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
+        // It is kept whatever its name, and even if the listing does not show it yet.
+        kept.retain(|backup| backup.name != newest.name);
+        kept.push(newest.clone());
+        let kept_from = kept.len().saturating_sub(self.keep.max(1));
+        let (expired, kept) = kept.split_at(kept_from);
+        for backup in expired {
+            self.storage.delete(&backup.index_key()).await?;
+        }
+        let mut needed = BTreeSet::new();
+        for backup in kept {
+            match backup.index(&self.storage).await? {
+                Ok(index) => needed.extend(index.files.iter().map(|file| backup.file_key(file))),
+                // It may need any file. It expires like any other backup.
+                Err(error) => {
+                    let error = format!("{error:#}");
+                    tracing::warn!(error, "keeping all remote backup files");
+                    return Ok(());
+                }
+            }
+        }
+        for object in stored {
+            if !needed.contains(&object.key) {
+                self.storage.delete(&object.key).await?;
+            }
+        }
+        Ok(())
+    }
+}

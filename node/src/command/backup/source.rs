@@ -1,0 +1,94 @@
+//! Finding the backup that a command names, and downloading it if it is remote.
+
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, ensure};
+use raftpool_store::{Checks, StoreError};
+use tempfile::TempDir;
+
+use super::{OneBackupArgs, load, section};
+use crate::backup::{download, list_remote, remote_checks};
+use crate::config::Config;
+use crate::system::now_ms;
+
+/// A backup's directory on this host.
+pub(super) struct Source {
+    pub(super) path: PathBuf,
+    /// Remote files that were not downloaded because the node has verified them recently.
+    pub(super) skipped: usize,
+    /// Holds a downloaded backup, and deletes it when dropped.
+    _scratch: Option<TempDir>,
+}
+
+impl Source {
+    /// A name is looked up in the backup directory, then remotely; anything else is a path.
+    pub(super) async fn find(args: &OneBackupArgs, is_full: bool) -> anyhow::Result<Self> {
+        if args.backup.components().count() > 1 {
+            ensure!(
+                !args.remote,
+                "invalid backup for --remote: expected a name, not a path"
+            );
+            return Ok(Self::local(args.backup.clone()));
+        }
+        let config = load(&args.config)?;
+        let section = section(&config)?;
+        let path = section.directory.join(&args.backup);
+        if !args.remote && (path.exists() || section.remote.is_none()) {
+            return Ok(Self::local(path));
+        }
+        Self::remote(&config, &args.backup, is_full).await
+    }
+
+    fn local(path: PathBuf) -> Self {
+        Self {
+            path,
+            skipped: 0,
+            _scratch: None,
+        }
+    }
+
+    async fn remote(config: &Config, name: &Path, is_full: bool) -> anyhow::Result<Self> {
+        let storage = config.open_backup_remote()?;
+        let storage = storage.context("the configuration has no [backup.remote] section")?;
+        let backups = list_remote(&storage).await?;
+        let backup = backups.iter().find(|it| Path::new(&it.name) == name);
+        let backup =
+            backup.with_context(|| format!("cannot find {} in {storage}", name.display()))?;
+        let directory: &Path = &section(config)?.directory;
+        let scratch = scratch_near(directory)?;
+        let path = scratch.path().join(&backup.name);
+        let recorded = remote_checks(directory, config.raw.node.id, now_ms());
+        let none = Checks::default();
+        let checks = if is_full { &none } else { &recorded };
+        let downloaded = download(&storage, backup, &path, (directory, checks)).await;
+        // Only a file that fails verification causes this type of error.
+        if downloaded
+            .as_ref()
+            .is_err_and(|error| error.is::<StoreError>())
+        {
+            recorded.discard();
+        }
+        Ok(Self {
+            path,
+            skipped: downloaded?,
+            _scratch: Some(scratch),
+        })
+    }
+}
+
+/// A private directory on the backup volume, which has room for a backup, or else in the system's
+/// temporary directory. The backup directory is not created, because the node must own it.
+fn scratch_near(directory: &Path) -> anyhow::Result<TempDir> {
+    let create = |parent: &Path| {
+        tempfile::Builder::new()
+            .prefix(".downloading-")
+            .permissions(Permissions::from_mode(0o700))
+            .tempdir_in(parent)
+    };
+    let existing = directory.ancestors().find(|ancestor| ancestor.is_dir());
+    let created = create(existing.unwrap_or(Path::new(".")));
+    let created = created.or_else(|_| create(&std::env::temp_dir()));
+    created.context("cannot create a directory for the download")
+}

@@ -1,0 +1,62 @@
+//! Sections that name a directory or a bucket, using `[backup.remote]`.
+
+use std::path::Path;
+
+use super::{Config, MINIMAL, check_error, parse};
+
+const BUCKET: &str = r#"url = " https://s3.example.org/"
+bucket = "pool"
+prefix = "/main/backups/"
+key_id = "AKIA1"
+secret_key_file = "s3-secret"
+"#;
+
+fn with(keys: &str) -> String {
+    format!("{MINIMAL}[backup]\ndirectory = \"backups\"\n[backup.remote]\n{keys}")
+}
+
+#[test]
+fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
+    let raw = parse(&with(BUCKET), &[]).unwrap().raw;
+    let secret = Path::new("/etc/raftpool/s3-secret").to_owned();
+    assert_eq!(
+        raw.secret_files(),
+        [("backup.remote.secret_key_file", secret)]
+    );
+    let remote = raw.backup.unwrap().remote.unwrap();
+    assert_eq!(remote.url.unwrap(), "https://s3.example.org");
+    assert_eq!(remote.prefix.unwrap(), "main/backups");
+
+    let config = parse(&with("directory = \"mount\""), &[]).unwrap();
+    let storage = config.open_backup_remote().unwrap().unwrap();
+    assert_eq!(storage.to_string(), "/etc/raftpool/mount");
+}
+
+#[test]
+fn each_mistake_in_a_location_names_its_key() {
+    for (good, bad, expected) in [
+        ("key_id = \"AKIA1\"", "", "key_id: is required"),
+        ("AKIA1", "AKIA 1", "key_id: invalid"),
+        ("prefix", "directory", "url: cannot be set together"),
+        ("https://", "s3://", "url: invalid"),
+        ("https://", "https://id:secret@", "url: invalid"),
+        (".org/", ".org/pool", "url: invalid"),
+        ("\"pool\"", "\"pool/main\"", "bucket: invalid"),
+        ("/main/", "../", "prefix: invalid"),
+    ] {
+        let text = with(&BUCKET.replace(good, bad));
+        check_error(&text, &[], &format!("backup.remote.{expected}"));
+    }
+}
+
+#[test]
+fn a_bucket_is_not_opened_without_its_secret() {
+    let directory = tempfile::tempdir().unwrap();
+    let text = with(&BUCKET.replace("https://s3.example.org", "http://127.0.0.1"));
+    let config = Config::parse(&directory.path().join("pool.toml"), &text, []).unwrap();
+    let error = config.open_backup_remote().unwrap_err().to_string();
+    assert!(error.contains("secret_key_file: cannot read"), "{error}");
+    std::fs::write(directory.path().join("s3-secret"), "hunter2\n").unwrap();
+    let storage = config.open_backup_remote().unwrap().unwrap();
+    assert_eq!(storage.to_string(), "s3://pool/main/backups");
+}

@@ -1,0 +1,229 @@
+//! Runs an archive keeper for each coin in the ledger, and reports what the keepers find.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use bytes::Bytes;
+use parking_lot::Mutex;
+use prometheus::{IntGauge, Registry};
+use prost::Message;
+use raftpool_api::Verifier;
+use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers, Report};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::archive::ArchivedCluster;
+use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::coin::{Coin, CoinCluster};
+use raftpool_ledger::view::LedgerView;
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_proto::node::{ArchiveRequest, ArchiveResponse, NodeRequest, NodeResponse};
+use raftpool_raft::RaftNode;
+use raftpool_storage::Storage;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::vitals::Seen;
+use crate::config::Config;
+use crate::system::SystemClock;
+use crate::verifier::NodeVerifier;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+/// A keeper's patience, in check intervals.
+const PATIENCE_CHECKS: u32 = 30;
+/// Files or months that one finding names.
+const NAMED_MAX: usize = 3;
+
+/// The node's part in the archive of all coins.
+pub(super) struct NodeArchive {
+    pub(super) holdings: Arc<Holdings>,
+    remote: Option<Storage>,
+    check_interval: Duration,
+    scrub_interval: Duration,
+    /// The latest report for each coin's name.
+    reports: Mutex<BTreeMap<String, Report>>,
+    size_bytes: IntGauge,
+    unusable_files: IntGauge,
+    under_replicated: IntGauge,
+    stalled: IntGauge,
+}
+
+/// Puts the archive into `seen`. Returns the cluster handle that reads through it, and its verifier.
+pub(super) fn open(
+    config: &Config,
+    raft: &Arc<RaftNode>,
+    registry: &Registry,
+    seen: &Seen,
+) -> anyhow::Result<(Arc<dyn Cluster>, Arc<dyn Verifier>)> {
+    let gauge = |name: &str, help: &str| -> anyhow::Result<IntGauge> {
+        let gauge = IntGauge::new(name, help)?;
+        let registered = registry.register(Box::new(gauge.clone()));
+        registered.context("cannot register archive metrics")?;
+        Ok(gauge)
+    };
+    let directory = Arc::new(ArchiveDirectory::new(config.archive_directory()));
+    let archive = NodeArchive {
+        holdings: Holdings::new(directory.clone()),
+        remote: config.open_archive_remote()?,
+        check_interval: Duration::from_millis(config.raw.archive.check_interval_ms),
+        scrub_interval: Duration::from_millis(config.raw.archive.scrub_interval_ms),
+        reports: Mutex::default(),
+        size_bytes: gauge(
+            "raftpool_archive_bytes",
+            "Size of the archive files of all coins",
+        )?,
+        unusable_files: gauge(
+            "raftpool_archive_unusable_files",
+            "Archive files that are missing or damaged on this node and cannot be fetched",
+        )?,
+        under_replicated: gauge(
+            "raftpool_archive_under_replicated_segments",
+            "Pruned segments that no majority of the voters holds; only the leader counts them",
+        )?,
+        stalled: gauge(
+            "raftpool_archive_stalled",
+            "Coins for which archiving keeps failing",
+        )?,
+    };
+    seen.archive.get_or_init(|| Arc::new(archive));
+    let verifier = NodeVerifier::new(config, directory.clone());
+    Ok((
+        ArchivedCluster::of(raft.clone(), directory),
+        Arc::new(verifier),
+    ))
+}
+
+impl NodeArchive {
+    /// Also serves coins that this binary cannot mine, because their history is in the same ledger.
+    pub(super) async fn run(self: Arc<Self>, raft: Arc<RaftNode>, stop: CancellationToken) {
+        let (mut keepers, mut started) = (JoinSet::new(), BTreeSet::new());
+        loop {
+            // An unreadable ledger has its own alert.
+            let coins = read(&*raft, |state| LedgerView::new(state).coins()).unwrap_or_default();
+            for coin in coins {
+                if started.insert(coin.params.id) {
+                    keepers.spawn(self.clone().keep(raft.clone(), coin));
+                }
+            }
+            if stop
+                .run_until_cancelled(sleep(self.check_interval))
+                .await
+                .is_none()
+            {
+                break;
+            }
+        }
+        keepers.shutdown().await;
+    }
+
+    /// The kinds of fault, each with its detail if this node has it.
+    pub(super) fn faults(&self) -> [(&'static str, Option<String>); 3] {
+        let (mut files, mut months, mut stalls) = (Vec::new(), Vec::new(), Vec::new());
+        for (coin, report) in self.reports.lock().iter() {
+            files.extend(report.unusable_files.iter().cloned());
+            months.extend(
+                report
+                    .under_replicated
+                    .iter()
+                    .map(|it| format!("{coin} {it}")),
+            );
+            stalls.extend(
+                report
+                    .stalled
+                    .iter()
+                    .map(|it| format!("cannot archive {coin}: {it}")),
+            );
+        }
+        let copies = |months| format!("no majority of the voters has the archive of {months}");
+        [
+            ("archive_file", first_few(&files, "; ")),
+            ("archive_copies", first_few(&months, ", ").map(copies)),
+            ("archive_stalled", first_few(&stalls, "; ")),
+        ]
+    }
+
+    async fn keep(self: Arc<Self>, raft: Arc<RaftNode>, coin: Coin) {
+        let mut keeper = Keeper::new(KeeperParts {
+            coin: coin.params.id,
+            coin_name: coin.name.clone(),
+            cluster: CoinCluster::of(raft.clone(), coin.params.id),
+            clock: Arc::new(SystemClock),
+            holdings: self.holdings.clone(),
+            peers: Arc::new(RaftPeers(raft)),
+            remote: self.remote.clone(),
+            scrub_interval: self.scrub_interval,
+            patience: self.check_interval * PATIENCE_CHECKS,
+            step_hook: None,
+        });
+        loop {
+            let report = keeper.round().await;
+            let is_busy = report.is_busy;
+            self.publish(&coin.name, report);
+            if !is_busy {
+                sleep(self.check_interval).await;
+            }
+        }
+    }
+
+    fn publish(&self, coin: &str, report: Report) {
+        let mut reports = self.reports.lock();
+        let before = reports
+            .insert(coin.to_owned(), report.clone())
+            .unwrap_or_default();
+        for error in &report.unusable_files {
+            if !before.unusable_files.contains(error) {
+                tracing::error!(coin, error, "cannot obtain an intact archive file");
+            }
+        }
+        if let (None, Some(error)) = (&before.stalled, &report.stalled) {
+            tracing::warn!(
+                coin,
+                error,
+                "archiving keeps failing, so pruning is delayed"
+            );
+        }
+        let total = |of: fn(&Report) -> u64| reports.values().map(of).sum::<u64>().cast_signed();
+        self.size_bytes.set(total(|it| it.size_bytes));
+        self.unusable_files
+            .set(total(|it| it.unusable_files.len() as u64));
+        self.under_replicated
+            .set(total(|it| it.under_replicated.len() as u64));
+        self.stalled
+            .set(total(|it| u64::from(it.stalled.is_some())));
+    }
+}
+
+fn first_few(items: &[String], separator: &str) -> Option<String> {
+    let named = items[..items.len().min(NAMED_MAX)].join(separator);
+    match items.len() {
+        0 => None,
+        1..=NAMED_MAX => Some(named),
+        count => Some(format!("{named}{separator}and {} more", count - NAMED_MAX)),
+    }
+}
+
+struct RaftPeers(Arc<RaftNode>);
+
+impl Peers for RaftPeers {
+    fn members(&self) -> Members {
+        let status = self.0.status();
+        Members {
+            voters: status.voters,
+            learners: status.learners,
+        }
+    }
+
+    fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
+        let request = Some(Request::Archive(request));
+        let request = Bytes::from(NodeRequest { request }.encode_to_vec());
+        Box::pin(async move {
+            let response = self.0.ask(node_id, request, REQUEST_TIMEOUT).await.ok()?;
+            match NodeResponse::decode(response).ok()?.response? {
+                Response::Archive(response) => Some(response),
+                _ => None,
+            }
+        })
+    }
+}

@@ -1,0 +1,105 @@
+//! Samples the usage of the data and backup volumes, and exports when each will be full.
+//!
+//! It is a task of its own because a backup directory on a network mount can block indefinitely.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use prometheus::{IntGauge, Registry};
+
+use crate::config::Config;
+use crate::disk::{Space, Usage};
+use crate::system::now_ms;
+
+const INTERVAL: Duration = Duration::from_secs(60);
+/// In the data directory; keeps the history across restarts.
+const FILE_NAME: &str = "disk-usage.json";
+
+#[derive(Clone)]
+pub(super) struct DiskWatch {
+    file: PathBuf,
+    volumes: Vec<(PathBuf, IntGauge)>,
+}
+
+impl DiskWatch {
+    pub(super) fn new(config: &Config, registry: &Registry) -> prometheus::Result<Self> {
+        let data = IntGauge::new(
+            "raftpool_disk_until_full_seconds",
+            "Forecast time until the file system of the data directory is full, or 0 if it is not \
+             growing or was observed for less than 2 days",
+        )?;
+        let backup = IntGauge::new(
+            "raftpool_backup_disk_until_full_seconds",
+            "Forecast time until the file system of the backup directory is full, or 0 if it is \
+             not growing or was observed for less than 2 days",
+        )?;
+        registry.register(Box::new(data.clone()))?;
+        registry.register(Box::new(backup.clone()))?;
+        let directory = &config.raw.node.data_directory;
+        let mut volumes = vec![(directory.clone(), data)];
+        if let Some(section) = &config.raw.backup {
+            volumes.push((section.directory.clone(), backup));
+        }
+        let file = directory.join(FILE_NAME);
+        Ok(Self { file, volumes })
+    }
+
+    pub(super) async fn run(self) {
+        loop {
+            let watch = self.clone();
+            // A panic has been printed, and the next sample is independent of it.
+            let _ = tokio::task::spawn_blocking(move || watch.sample(now_ms())).await;
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
+
+    fn sample(&self, now_ms: u64) {
+        let bytes = std::fs::read(&self.file).unwrap_or_default();
+        let before: BTreeMap<String, Usage> = serde_json::from_slice(&bytes).unwrap_or_default();
+        let mut after = BTreeMap::new();
+        for (directory, gauge) in &self.volumes {
+            let key = directory.display().to_string();
+            let mut usage = before.get(&key).cloned().unwrap_or_default();
+            let full_in_ms = Space::of(directory).ok().and_then(|space| {
+                usage.observe(now_ms, space.size_bytes.saturating_sub(space.free_bytes));
+                usage.full_in_ms(space.free_bytes)
+            });
+            gauge.set(full_in_ms.map_or(0, |ms| (ms / 1_000).max(1).cast_signed()));
+            after.insert(key, usage);
+        }
+        if after != before
+            && let Ok(text) = serde_json::to_vec(&after)
+            && let Err(error) = crate::files::write(&self.file, &text)
+        {
+            tracing::warn!(%error, "cannot save the disk usage history");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_history_of_an_earlier_process_yields_a_forecast_at_once() {
+        let directory = tempfile::tempdir().unwrap();
+        let gauge = IntGauge::new("until_full_seconds", "help").unwrap();
+        let watch = DiskWatch {
+            file: directory.path().join(FILE_NAME),
+            volumes: vec![(directory.path().to_owned(), gauge.clone())],
+        };
+        let day_ms = 86_400_000;
+        std::fs::write(&watch.file, "damaged").unwrap();
+        watch.sample(0);
+        assert_eq!(gauge.get(), 0);
+
+        let bytes = std::fs::read(&watch.file).unwrap();
+        let mut saved: BTreeMap<String, Usage> = serde_json::from_slice(&bytes).unwrap();
+        let usage = saved.values_mut().next().unwrap();
+        (0..10).for_each(|day| usage.observe(day * day_ms, day << 50));
+        std::fs::write(&watch.file, serde_json::to_vec(&saved).unwrap()).unwrap();
+        watch.sample(10 * day_ms);
+        assert!((1..86_400).contains(&gauge.get()), "{}", gauge.get());
+    }
+}

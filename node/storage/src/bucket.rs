@@ -1,0 +1,253 @@
+//! Objects in an S3-compatible bucket.
+
+use std::error::Error;
+use std::fmt;
+use std::io;
+use std::ops::Range;
+use std::path::Path;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::path::Path as ObjectPath;
+use object_store::{
+    GetOptions, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
+};
+use tokio::fs::File;
+use tokio::io::AsyncReadExt;
+
+use crate::transport::{Denial, Transport};
+use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
+
+/// Limit for one request including its retries, and for each chunk of a response.
+const TIMEOUT: Duration = Duration::from_secs(120);
+const RETRIES_MAX: usize = 2;
+/// Larger files are uploaded in parts of this size. S3 allows 10,000 parts of at least 5 MiB.
+const PART_BYTES: usize = 8 << 20;
+
+/// The address and credentials of a bucket.
+#[derive(Clone)]
+pub struct Bucket {
+    /// The server, such as `https://s3.eu-central-1.amazonaws.com`. Requests use path style.
+    pub url: String,
+    /// The bucket's name.
+    pub name: String,
+    /// Precedes every key; empty, or itself a valid key.
+    pub prefix: String,
+    /// The region for which requests are signed.
+    pub region: String,
+    /// The access key ID.
+    pub key_id: String,
+    /// The secret access key.
+    pub secret_key: String,
+    /// CA certificates in PEM format that are trusted instead of the system's.
+    pub ca_pem: Option<Vec<u8>>,
+}
+
+#[derive(Clone)]
+pub(crate) struct BucketClient {
+    client: AmazonS3,
+    prefix: String,
+    /// `s3://BUCKET/PREFIX`
+    pub(crate) name: String,
+}
+
+impl BucketClient {
+    pub(crate) fn new(bucket: &Bucket) -> Result<Self, StorageError> {
+        let invalid = |problem: String| StorageError::Invalid { problem };
+        let name = format!("s3://{}", joined(&bucket.name, &bucket.prefix));
+        if !is_key(&bucket.name) || !(bucket.prefix.is_empty() || is_key(&bucket.prefix)) {
+            return Err(invalid(format!("invalid bucket or prefix in {name}")));
+        }
+        // The library panics on values that it cannot put into a header.
+        let is_word = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_graphic());
+        if !is_word(&bucket.key_id) || !is_word(&bucket.region) {
+            return Err(invalid(format!("invalid key ID or region for {name}")));
+        }
+        let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
+        let retry = RetryConfig {
+            max_retries: RETRIES_MAX,
+            ..RetryConfig::default()
+        };
+        // Without both parts of the key, the library would query the instance metadata service.
+        let client = AmazonS3Builder::new()
+            .with_access_key_id(&bucket.key_id)
+            .with_secret_access_key(&bucket.secret_key)
+            .with_endpoint(&bucket.url)
+            .with_bucket_name(&bucket.name)
+            .with_region(&bucket.region)
+            // Not every compatible server implements it.
+            .with_disable_bulk_delete(true)
+            .with_retry(retry)
+            .with_http_connector(transport)
+            .build();
+        Ok(Self {
+            client: client.map_err(|error| invalid(format!("cannot use {name}: {error}")))?,
+            prefix: bucket.prefix.clone(),
+            name,
+        })
+    }
+
+    pub(crate) async fn put(&self, key: &str, content: Bytes) -> Result<(), StorageError> {
+        let path = self.path(key);
+        let put = self.client.put(&path, content.into());
+        self.request(key, put).await.map(drop)
+    }
+
+    pub(crate) async fn put_file(
+        &self,
+        key: &str,
+        mut source: File,
+        file: &Path,
+    ) -> Result<(), StorageError> {
+        let first = next_part(&mut source, file).await?;
+        if first.len() < PART_BYTES {
+            return self.put(key, first).await;
+        }
+        let path = self.path(key);
+        let mut upload: Box<dyn MultipartUpload> =
+            self.request(key, self.client.put_multipart(&path)).await?;
+        let sending = async {
+            let mut part = first;
+            while !part.is_empty() {
+                self.request(key, upload.put_part(part.into())).await?;
+                part = next_part(&mut source, file).await?;
+            }
+            self.request(key, upload.complete()).await.map(drop)
+        };
+        let sent = sending.await;
+        if sent.is_err() {
+            // Parts cost money until the upload is aborted, but the first error is the one to report.
+            let _ = self.request(key, upload.abort()).await;
+        }
+        sent
+    }
+
+    pub(crate) async fn chunks(
+        &self,
+        key: &str,
+        range: Option<Range<u64>>,
+    ) -> Result<Chunks, StorageError> {
+        let (path, options) = (self.path(key), GetOptions::default().with_range(range));
+        let found = self.find(key, self.client.get_opts(&path, options)).await?;
+        let state = (found.into_stream(), self.object(key));
+        let chunks = stream::try_unfold(state, |(mut chunks, object)| async move {
+            match in_time(chunks.try_next()).await {
+                Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (chunks, object)))),
+                Err(error) => Err(failure(object, &error)),
+            }
+        });
+        Ok(chunks.boxed())
+    }
+
+    pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
+        let path = self.path(key);
+        let found = self.find(key, self.client.head(&path)).await?;
+        Ok(object_of(key, &found))
+    }
+
+    /// Stops soon after the limit, which the caller reports.
+    pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
+        let mut listing = self.client.list(Some(&self.path(prefix)));
+        let own = match self.prefix.as_str() {
+            "" => String::new(),
+            own => format!("{own}/"),
+        };
+        let mut objects = Vec::new();
+        while objects.len() <= OBJECTS_MAX
+            && let Some(found) = self.request(prefix, listing.try_next()).await?
+        {
+            let location: &str = found.location.as_ref();
+            let key = location.strip_prefix(&own).filter(|key| is_key(key));
+            objects.extend(key.map(|key| object_of(key, &found)));
+        }
+        Ok(objects)
+    }
+
+    pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
+        let path = self.path(key);
+        self.find(key, self.client.delete(&path)).await
+    }
+
+    /// Sends a request for an object that may be missing.
+    async fn find<T>(
+        &self,
+        key: &str,
+        request: impl Future<Output = object_store::Result<T>>,
+    ) -> Result<T, StorageError> {
+        match in_time(request).await {
+            Ok(found) => return Ok(found),
+            Err(object_store::Error::NotFound { .. }) => {}
+            Err(error) => return Err(failure(self.object(key), &error)),
+        }
+        // A missing bucket and a misconfigured proxy also return 404, but cannot be listed.
+        let path = self.path(key);
+        let listing = self.client.list_with_delimiter(Some(&path));
+        self.request(key, listing).await?;
+        let object = self.object(key);
+        Err(StorageError::Missing { object })
+    }
+
+    async fn request<T>(
+        &self,
+        key: &str,
+        request: impl Future<Output = object_store::Result<T>>,
+    ) -> Result<T, StorageError> {
+        let response = in_time(request).await;
+        response.map_err(|error| failure(self.object(key), &error))
+    }
+
+    fn path(&self, key: &str) -> ObjectPath {
+        ObjectPath::from(joined(&self.prefix, key))
+    }
+
+    fn object(&self, key: &str) -> String {
+        joined(&self.name, key)
+    }
+}
+
+impl fmt::Debug for BucketClient {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.name)
+    }
+}
+
+async fn in_time<T>(
+    request: impl Future<Output = object_store::Result<T>>,
+) -> object_store::Result<T> {
+    let response = tokio::time::timeout(TIMEOUT, request).await;
+    response.map_err(|_| object_store::Error::Generic {
+        store: "S3",
+        source: io::Error::from(io::ErrorKind::TimedOut).into(),
+    })?
+}
+
+async fn next_part(source: &mut File, file: &Path) -> Result<Bytes, StorageError> {
+    let mut part = Vec::new();
+    let read = source.take(PART_BYTES as u64).read_to_end(&mut part).await;
+    read.map_err(StorageError::file(file))?;
+    Ok(part.into())
+}
+
+fn object_of(key: &str, found: &ObjectMeta) -> Object {
+    let modified = || found.last_modified.timestamp().to_string();
+    Object {
+        key: key.to_owned(),
+        size_bytes: found.size,
+        version: found.e_tag.clone().unwrap_or_else(modified),
+    }
+}
+
+/// Reports the innermost cause, because each of the library's layers repeats the text of the next.
+fn failure(object: String, error: &object_store::Error) -> StorageError {
+    let mut cause: &(dyn Error + 'static) = error;
+    while let Some(source) = cause.source() {
+        cause = source;
+    }
+    let source = cause.to_string().into();
+    match cause.is::<Denial>() {
+        true => StorageError::Denied { object, source },
+        false => StorageError::Unreachable { object, source },
+    }
+}

@@ -1,0 +1,190 @@
+//! Objects as files in a directory.
+
+use std::fs::{self, DirBuilder, File, Metadata};
+use std::io::{self, ErrorKind, Read, SeekFrom};
+use std::ops::Range;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::path::{Path, PathBuf};
+
+use bytes::Bytes;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use tempfile::NamedTempFile;
+use tokio::io::{AsyncReadExt, AsyncSeekExt};
+
+use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
+
+const CHUNK_BYTES: usize = 1 << 20;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Directory {
+    pub(crate) root: PathBuf,
+}
+
+impl Directory {
+    pub(crate) async fn put(
+        &self,
+        key: &str,
+        mut content: impl Read + Send + 'static,
+    ) -> Result<(), StorageError> {
+        let path = self.root.join(key);
+        let object = path.display().to_string();
+        let written = blocking(move || {
+            let draft = Draft::create(path)?;
+            io::copy(&mut content, &mut draft.file())?;
+            draft.commit()
+        });
+        written.await.map_err(|error| failure(object, error))
+    }
+
+    pub(crate) async fn chunks(
+        &self,
+        key: &str,
+        range: Option<Range<u64>>,
+    ) -> Result<Chunks, StorageError> {
+        let path = self.root.join(key);
+        let range = range.unwrap_or(0..u64::MAX);
+        let opened = async {
+            let mut file = tokio::fs::File::open(&path).await?;
+            file.seek(SeekFrom::Start(range.start)).await?;
+            io::Result::Ok(file.take(range.end - range.start))
+        };
+        let file = opened.await.map_err(|error| classify(&path, error))?;
+        let chunks = stream::try_unfold(file, |mut file| async move {
+            let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+            let count = file.read_buf(&mut chunk).await?;
+            io::Result::Ok((count > 0).then(|| (Bytes::from(chunk), file)))
+        });
+        Ok(chunks.map_err(move |error| classify(&path, error)).boxed())
+    }
+
+    pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
+        let path = self.root.join(key);
+        match tokio::fs::metadata(&path).await {
+            Ok(found) if found.is_file() => Ok(object_of(key.to_owned(), &found)),
+            Ok(_) => Err(classify(&path, ErrorKind::NotFound.into())),
+            Err(error) => Err(classify(&path, error)),
+        }
+    }
+
+    pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
+        let object = self.root.join(prefix).display().to_string();
+        let (root, prefix) = (self.root.clone(), prefix.to_owned());
+        let listed = blocking(move || walk(&root, prefix)).await;
+        listed.map_err(|error| failure(object, error))
+    }
+
+    pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
+        let path = self.root.join(key);
+        let file = path.clone();
+        let deleted = blocking(move || fs::remove_file(&file).and_then(|()| sync_parent(&file)));
+        deleted.await.map_err(|error| classify(&path, error))
+    }
+}
+
+/// A file that is written under a temporary name and removed unless it is committed.
+pub(crate) struct Draft {
+    temporary: NamedTempFile,
+    path: PathBuf,
+}
+
+impl Draft {
+    pub(crate) fn create(path: PathBuf) -> io::Result<Self> {
+        create_directory(parent_of(&path))?;
+        // The name begins with a dot, so what a crash leaves behind is never listed.
+        let temporary = NamedTempFile::with_prefix_in(".writing-", parent_of(&path))?;
+        Ok(Self { temporary, path })
+    }
+
+    pub(crate) fn file(&self) -> &File {
+        self.temporary.as_file()
+    }
+
+    pub(crate) fn commit(self) -> io::Result<()> {
+        self.file().sync_all()?;
+        self.temporary.persist(&self.path)?;
+        sync_parent(&self.path)
+    }
+}
+
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(io::Error::other)?
+}
+
+/// Stops soon after the limit, which the caller reports.
+fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
+    let (mut objects, mut pending) = (Vec::new(), vec![prefix]);
+    while let Some(prefix) = pending.pop() {
+        let entries = match fs::read_dir(root.join(&prefix)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            entries => entries?,
+        };
+        for entry in entries {
+            let entry = entry?;
+            let name = entry.file_name().into_string().ok();
+            let Some(name) = name.filter(|name| is_key(name)) else {
+                continue;
+            };
+            let key = joined(&prefix, &name);
+            match entry.metadata() {
+                Ok(found) if found.is_dir() => pending.push(key),
+                Ok(found) if found.is_file() => objects.push(object_of(key, &found)),
+                Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
+            if objects.len() > OBJECTS_MAX {
+                return Ok(objects);
+            }
+        }
+    }
+    Ok(objects)
+}
+
+fn object_of(key: String, found: &Metadata) -> Object {
+    Object {
+        key,
+        size_bytes: found.len(),
+        version: format!("{}-{}.{}", found.ino(), found.mtime(), found.mtime_nsec()),
+    }
+}
+
+fn create_directory(path: &Path) -> io::Result<()> {
+    if path.is_dir() {
+        return Ok(());
+    }
+    if parent_of(path) != path {
+        create_directory(parent_of(path))?;
+    }
+    match DirBuilder::new().mode(0o700).create(path) {
+        Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
+        _ => sync_parent(path),
+    }
+}
+
+fn sync_parent(path: &Path) -> io::Result<()> {
+    File::open(parent_of(path))?.sync_all()
+}
+
+fn parent_of(path: &Path) -> &Path {
+    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
+    parent.unwrap_or(Path::new("."))
+}
+
+/// For operations on an existing object.
+fn classify(path: &Path, error: io::Error) -> StorageError {
+    let object = path.display().to_string();
+    match error.kind() {
+        ErrorKind::NotFound => StorageError::Missing { object },
+        _ => failure(object, error),
+    }
+}
+
+fn failure(object: String, error: io::Error) -> StorageError {
+    let (kind, source) = (error.kind(), error.into());
+    match kind {
+        ErrorKind::PermissionDenied => StorageError::Denied { object, source },
+        _ => StorageError::Unreachable { object, source },
+    }
+}

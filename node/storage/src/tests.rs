@@ -1,0 +1,133 @@
+//! Directories, and servers that fail. The system tests use a real S3-compatible server.
+
+use std::net::SocketAddr;
+
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpListener;
+
+use super::*;
+
+fn bucket_at(address: SocketAddr) -> Storage {
+    let bucket = Bucket {
+        url: format!("http://{address}"),
+        name: "pool".into(),
+        prefix: "main".into(),
+        region: "us-east-1".into(),
+        key_id: "the-key-id".into(),
+        secret_key: "hunter2".into(),
+        ca_pem: None,
+    };
+    Storage::bucket(&bucket).unwrap()
+}
+
+/// A server that sends the same response to every request without a body.
+async fn responding(status: &str, headers: &str, body: &str) -> Storage {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let storage = bucket_at(listener.local_addr().unwrap());
+    let response = format!("HTTP/1.1 {status}\r\nconnection: close\r\n{headers}\r\n{body}");
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.unwrap());
+            }
+            stream.write_all(response.as_bytes()).await.unwrap();
+        }
+    });
+    storage
+}
+
+#[tokio::test]
+async fn a_directory_returns_what_was_put_and_lists_no_temporary_file() {
+    let root = tempfile::tempdir().unwrap();
+    let storage = Storage::directory(root.path().join("new/objects"));
+    assert_eq!(storage.list("").await.unwrap(), []);
+    assert!(storage.get("a/b").await.unwrap_err().is_missing());
+    storage.put("a/b", "old".into()).await.unwrap();
+    storage.put("a/b", "0123456789".into()).await.unwrap();
+    let file = root.path().join("copies/b");
+    storage.get_to_file("a/b", &file).await.unwrap();
+    storage.put_file("ab/c", &file).await.unwrap();
+    std::fs::write(root.path().join("new/objects/a/.writing-1"), "half").unwrap();
+
+    assert_eq!(storage.get("ab/c").await.unwrap(), "0123456789");
+    assert_eq!(storage.get_range("a/b", 2..4).await.unwrap(), "23");
+    assert_eq!(storage.get_range("a/b", 8..99).await.unwrap(), "89");
+    let head = storage.head("a/b").await.unwrap();
+    assert_eq!(head.size_bytes, 10);
+    assert_eq!(storage.list("a").await.unwrap(), [head]);
+    assert_eq!(storage.list("").await.unwrap().len(), 2);
+    for _ in 0..2 {
+        storage.delete("a/b").await.unwrap();
+    }
+    assert!(storage.head("a/b").await.unwrap_err().is_missing());
+}
+
+#[tokio::test]
+async fn a_key_cannot_leave_the_directory() {
+    let root = tempfile::tempdir().unwrap();
+    let storage = Storage::directory(root.path().join("objects"));
+    let absolute = root.path().join("x").display().to_string();
+    for key in ["", "../x", "a/../../x", &absolute, "a//b", "a/", "a b"] {
+        let error = storage.put(key, "x".into()).await.unwrap_err();
+        assert!(matches!(error, StorageError::Invalid { .. }), "{key}");
+    }
+    assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 0);
+}
+
+#[tokio::test]
+async fn a_denied_request_names_the_code_and_no_credential() {
+    let body = "<Error><Code>InvalidAccessKeyId</Code><Id>the-key-id</Id></Error>";
+    let storage = responding("403 Forbidden", "", body).await;
+    let listed = storage.list("").await.unwrap_err();
+    for error in [listed, storage.get("a").await.unwrap_err()] {
+        assert!(matches!(error, StorageError::Denied { .. }), "{error:?}");
+        let text = format!("{error:?} {storage:?}");
+        assert!(text.contains("InvalidAccessKeyId"), "{text}");
+        assert!(!text.contains("the-key-id") && !text.contains("hunter2"));
+    }
+}
+
+#[tokio::test]
+async fn a_missing_bucket_or_a_failing_server_is_not_a_missing_object() {
+    for status in ["404 Not Found", "503 Slow Down"] {
+        let storage = responding(status, "", "").await;
+        let deleted = storage.delete("a").await.unwrap_err();
+        for error in [deleted, storage.get("a").await.unwrap_err()] {
+            assert!(matches!(error, StorageError::Unreachable { .. }), "{error}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_interrupted_download_leaves_no_file() {
+    let headers = "content-length: 10\r\nlast-modified: Tue, 15 Nov 1994 12:45:26 GMT\r\n";
+    let storage = responding("200 OK", headers, "half").await;
+    let root = tempfile::tempdir().unwrap();
+    let fetched = storage.get_to_file("a", &root.path().join("a")).await;
+    assert!(matches!(fetched, Err(StorageError::Unreachable { .. })));
+    assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_that_never_responds_is_unreachable() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let storage = bucket_at(listener.local_addr().unwrap());
+    // Spawned, because callers need the futures to be `Send`.
+    let root = tempfile::tempdir().unwrap();
+    let file = root.path().join("a");
+    std::fs::write(&file, "content").unwrap();
+    let requests = tokio::spawn(async move {
+        [
+            storage.put_file("a", &file).await,
+            storage.get_to_file("a", &file).await,
+            storage.read("a", |_| {}).await,
+            storage.head("a").await.map(drop),
+            storage.list("a").await.map(drop),
+            storage.delete("a").await,
+        ]
+    });
+    for result in requests.await.unwrap() {
+        assert!(matches!(result, Err(StorageError::Unreachable { .. })));
+    }
+}

@@ -1,0 +1,127 @@
+//! Months of a pool's history, written straight into a ledger.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use raftpool_ledger::Cluster;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{CreditMiners, Settings, Share};
+use raftpool_ledger::testing::{
+    distribute_block, finalize_version, record_block, sample_share, settle_block,
+};
+
+use crate::credits::{Writer, noon_ms, paid_share};
+use crate::processes::MINERS;
+
+/// 1 January 2024.
+pub const NEW_YEAR: u64 = 19_723;
+const NETWORK_DIFFICULTY: u64 = 1_000_000_007;
+const REWARD_ATOMIC: u64 = 143_000_011;
+const RESERVE_ATOMIC: u64 = 500_000_000_000_000;
+const SHARES_PER_BATCH: usize = 1_000;
+
+/// A miner's address. Only the first two are valid; the others are as long as real ones.
+pub fn address(miner: u64) -> String {
+    let valid = MINERS.get(miner as usize).map(|it| (*it).to_owned());
+    valid.unwrap_or_else(|| format!("xet:a{miner:058x}"))
+}
+
+/// A pool in which every miner has a part of every block, PPS work and a rebate on every day.
+pub struct History {
+    /// Proposes the commands, and is the clock.
+    pub writer: Arc<Writer>,
+    /// The next day.
+    pub day: u64,
+    miners: u64,
+    blocks_per_day: u64,
+    blocks: u64,
+}
+
+impl History {
+    /// Sets up an empty ledger on `first_day`.
+    ///
+    /// # Errors
+    /// When a command fails.
+    pub async fn begin(
+        cluster: Arc<dyn Cluster>,
+        settings: Settings,
+        first_day: u64,
+        (miners, blocks_per_day): (u64, u64),
+    ) -> Result<Self> {
+        cluster.linearize().await?;
+        let term = cluster.leadership().term;
+        let writer = Writer::new(cluster, first_day);
+        writer.propose(finalize_version(term)).await?;
+        writer.offer(settings, RESERVE_ATOMIC).await?;
+        Ok(Self {
+            writer,
+            day: first_day,
+            miners,
+            blocks_per_day,
+            blocks: 0,
+        })
+    }
+
+    /// Writes the next days.
+    ///
+    /// # Errors
+    /// When a command fails.
+    pub async fn pass(&mut self, days: u64) -> Result<()> {
+        for _ in 0..days {
+            self.credit_at(noon_ms(self.day)).await?;
+            let day = self.day;
+            self.book(|miner| paid_share(&address(miner), 1 + (miner + day) % 5))
+                .await?;
+            for _ in 0..self.blocks_per_day {
+                self.find_block().await?;
+            }
+            self.day += 1;
+        }
+        Ok(())
+    }
+
+    /// Moves the clock, and completes the daily run that is then due.
+    ///
+    /// # Errors
+    /// When a command fails.
+    pub async fn credit_at(&self, time_ms: u64) -> Result<()> {
+        self.writer.set_clock(time_ms);
+        while self.writer.is_due()? {
+            self.writer
+                .propose(Body::CreditMiners(CreditMiners {}))
+                .await?;
+        }
+        Ok(())
+    }
+
+    async fn find_block(&mut self) -> Result<()> {
+        self.blocks += 1;
+        let (number, unit) = (self.blocks, NETWORK_DIFFICULTY / self.miners / 2);
+        let share = |miner: u64| {
+            let difficulty = unit * (1 + (miner + number) % 3);
+            sample_share(&address(miner), difficulty, NETWORK_DIFFICULTY)
+        };
+        self.book(share).await?;
+        let mut hash = [1; 32];
+        hash[..8].copy_from_slice(&number.to_be_bytes());
+        let writer = &self.writer;
+        writer
+            .propose(record_block(hash, number, share(number % self.miners)))
+            .await?;
+        writer
+            .propose(settle_block(hash, REWARD_ATOMIC, number))
+            .await?;
+        while !writer.view(|view| view.blocks_undistributed())?.is_empty() {
+            writer.propose(distribute_block(hash)).await?;
+        }
+        Ok(())
+    }
+
+    async fn book(&self, share: impl Fn(u64) -> Share) -> Result<()> {
+        let shares = Vec::from_iter((0..self.miners).map(share));
+        for batch in shares.chunks(SHARES_PER_BATCH) {
+            self.writer.book(batch.to_vec()).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,125 @@
+//! A real S3-compatible server, `rclone serve s3`, on loopback and with authentication.
+
+use std::net::SocketAddr;
+use std::process::Stdio;
+
+use anyhow::{Context, Result};
+use raftpool_storage::{Bucket, Storage};
+use tempfile::TempDir;
+use tokio::process::{Child, Command};
+
+use crate::cluster::free_address;
+use crate::processes::DEADLINE;
+use crate::{environment, wait};
+
+const BUCKET: &str = "pool";
+const KEY_ID: &str = "raftpooltestkey";
+const SECRET_KEY: &str = "s3cr3t0fth3t3stbuck3t";
+
+/// A server with one bucket. It ends when this is dropped.
+pub struct S3Server {
+    // Dropped before its files are removed.
+    child: Option<Child>,
+    directory: TempDir,
+    address: SocketAddr,
+}
+
+impl S3Server {
+    /// Starts a server with an empty bucket; `None` if the test must be skipped for lack of rclone.
+    ///
+    /// # Errors
+    /// When it does not come up, or rclone is missing in CI.
+    pub async fn start() -> Result<Option<Self>> {
+        let help = Command::new("rclone")
+            .args(["serve", "s3", "--help"])
+            .output();
+        let help = help.await.map(|output| output.stdout).unwrap_or_default();
+        if !String::from_utf8_lossy(&help).contains("--auth-key") {
+            environment::skip("it requires rclone 1.65 or newer; run `make test-tools`")?;
+            return Ok(None);
+        }
+        let directory = tempfile::tempdir()?;
+        std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
+        std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
+        let mut server = Self {
+            child: None,
+            directory,
+            address: free_address()?,
+        };
+        server.resume().await?;
+        Ok(Some(server))
+    }
+
+    /// Kills the server, which keeps its objects and its address.
+    ///
+    /// # Errors
+    /// When it cannot be killed.
+    pub async fn stop(&mut self) -> Result<()> {
+        if let Some(mut child) = self.child.take() {
+            child.kill().await?;
+        }
+        Ok(())
+    }
+
+    /// Starts a stopped server again.
+    ///
+    /// # Errors
+    /// When it does not come up.
+    pub async fn resume(&mut self) -> Result<()> {
+        let root = self.directory.path();
+        let log = std::fs::File::create(root.join("log"))?;
+        // The developer's own rclone configuration and variables must have no effect.
+        let child = Command::new("rclone")
+            .env_clear()
+            .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+            .env("HOME", root)
+            .args(["serve", "s3", "--config", ""])
+            .args(["--addr", &self.address.to_string()])
+            .args(["--auth-key", &format!("{KEY_ID},{SECRET_KEY}")])
+            .arg(root.join("buckets"))
+            .stdin(Stdio::null())
+            .stdout(log.try_clone()?)
+            .stderr(log)
+            .kill_on_drop(true)
+            .spawn()
+            .context("run rclone")?;
+        self.child = Some(child);
+        let storage = self.storage("ready")?;
+        wait::until("the S3 server is up", DEADLINE, || async {
+            Ok(Some(storage.list("").await?))
+        })
+        .await
+        .with_context(|| std::fs::read_to_string(root.join("log")).unwrap_or_default())?;
+        Ok(())
+    }
+
+    /// The TOML table `[name]` for a location under `prefix`.
+    pub fn section(&self, name: &str, prefix: &str) -> String {
+        let (address, secret) = (self.address, self.directory.path().join("secret"));
+        format!(
+            "[{name}]\nurl = \"http://{address}\"\nbucket = \"{BUCKET}\"\nprefix = \"{prefix}\"\n\
+             key_id = \"{KEY_ID}\"\nsecret_key_file = {secret:?}\n"
+        )
+    }
+
+    /// The settings for a location under `prefix`.
+    pub fn bucket(&self, prefix: &str) -> Bucket {
+        Bucket {
+            url: format!("http://{}", self.address),
+            name: BUCKET.to_owned(),
+            prefix: prefix.to_owned(),
+            region: "us-east-1".to_owned(),
+            key_id: KEY_ID.to_owned(),
+            secret_key: SECRET_KEY.to_owned(),
+            ca_pem: None,
+        }
+    }
+
+    /// A client for the location under `prefix`.
+    ///
+    /// # Errors
+    /// When the prefix is invalid.
+    pub fn storage(&self, prefix: &str) -> Result<Storage> {
+        Ok(Storage::bucket(&self.bucket(prefix))?)
+    }
+}

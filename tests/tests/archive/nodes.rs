@@ -1,0 +1,197 @@
+//! Three real nodes and a real S3 server archive half a year of history.
+
+use std::time::SystemTime;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::incentives::{day_of, start_ms};
+use raftpool_ledger::view::LedgerView;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
+use raftpool_tests::command::{holds, run};
+use raftpool_tests::history::History;
+use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
+use raftpool_tests::s3::S3Server;
+use raftpool_tests::wait;
+use serde_json::Value;
+
+use super::queries;
+
+/// At least two months end more than 100 days ago.
+const DAYS: u64 = 165;
+const SECTIONS: &str = "[backup]\ndirectory = \"backups\"\n[archive]\ncheck_interval_ms = 100\n";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leader() -> Result<()> {
+    let Some(mut s3) = S3Server::start().await? else {
+        return Ok(());
+    };
+    let options = ClusterOptions {
+        nodes: 1,
+        is_plain: true,
+        pool: PoolOptions {
+            sections: format!("{SECTIONS}{}", s3.section("archive.remote", "history")),
+            ..PoolOptions::default()
+        },
+        ..ClusterOptions::default()
+    };
+    let pool = ClusterPool::start(options).await?;
+    let first = pool.member(1)?;
+    let first_day = write_history(&first).await?;
+    for _ in 0..2 {
+        let member = pool.start_newcomer().await?;
+        pool.insist(
+            &["add"],
+            &[&member.id.to_string(), &member.address().to_string()],
+        )
+        .await?;
+    }
+    pool.insist(&["promote"], &["2", "3"]).await?;
+    let history = history_of(&first, first_day).await?;
+
+    s3.stop().await?;
+    first.process.apply("history_days = 100")?;
+    wait::until("the unreachable bucket is reported", DEADLINE, || async {
+        let status = pool.health().await?.status.to_string();
+        holds(&status, "cannot use the remote archive")?;
+        holds(&status, "ArchiveStalled").map(Some)
+    })
+    .await?;
+    ensure!(stages(&first)? == ["sealed"]);
+
+    let leader = pool.member(pool.leader().await?)?;
+    leader.process.kill().await;
+    pool.forget(leader.id);
+    s3.resume().await?;
+    for survivor in pool.members() {
+        serves(&survivor, first_day, &history).await?;
+    }
+
+    let new = pool.start_newcomer().await?;
+    let (old_id, new_id) = (leader.id.to_string(), new.id.to_string());
+    pool.insist(
+        &["replace"],
+        &[&old_id, &new_id, &new.address().to_string()],
+    )
+    .await?;
+    let objects = s3.storage("history")?.list("xelis/lines").await?;
+    let name = &objects.first().context("the bucket has no lines")?.key;
+    serves(&new, first_day, &history).await?;
+    lose_everywhere(&pool, name).await?;
+    serves(&new, first_day, &history).await?;
+    check_copies(&new, name, first_day, &history).await
+}
+
+/// Deletes a file on every node, so that only the bucket has it.
+async fn lose_everywhere(pool: &ClusterPool, name: &str) -> Result<()> {
+    for member in pool.members() {
+        member.process.kill().await;
+        std::fs::remove_file(member.data_directory().join("archive").join(name))?;
+    }
+    for member in pool.members() {
+        let config = member.process.config_file().display().to_string();
+        let output = run(&["ledger", "verify", &config])?;
+        ensure!(!output.status.success(), "{output:?}");
+        holds(
+            &String::from_utf8_lossy(&output.stdout),
+            &format!("{name} is missing"),
+        )?;
+        member.process.start(&[]).await?;
+    }
+    Ok(())
+}
+
+/// Checks a backup, the stopped node's export, and the manual's queries.
+async fn check_copies(
+    member: &Member,
+    name: &str,
+    first_day: u64,
+    history: &[Value],
+) -> Result<()> {
+    member.process.tell(&["backup", "create"], &[])?;
+    let backups = std::fs::read_dir(member.directory().join("backups"))?.flatten();
+    let backups = backups.filter(|it| it.file_name().to_string_lossy().starts_with("backup-"));
+    let newest = backups.map(|it| it.path()).max().context("no backup")?;
+    ensure!(newest.join("archive").join(name).exists());
+    member
+        .process
+        .tell(&["backup", "verify"], &[&newest.display().to_string()])?;
+    member.process.kill().await;
+    ensure!(
+        export_of(member, first_day)? == history[0],
+        "the export differs"
+    );
+    let directory = member.data_directory().join("archive/xelis");
+    queries::recompute(&directory, 10, MINERS[1], first_day + 20)
+}
+
+/// Replaces the only member's ledger with one that is kept forever, and returns its first day.
+async fn write_history(member: &Member) -> Result<u64> {
+    let mut settings = None;
+    member
+        .stand_in(async |cluster| {
+            settings = read(&*cluster, |state| LedgerView::new(state).settings())?;
+            Ok(())
+        })
+        .await?;
+    let settings = Settings {
+        history_forever: true,
+        ..settings.context("no settings")?
+    };
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
+    let now_ms = u64::try_from(now.as_millis())?;
+    let first_day = day_of(now_ms) - DAYS;
+    member
+        .start_over(async move |cluster| {
+            let mut history = History::begin(cluster, settings, first_day, (3, 1)).await?;
+            history.pass(DAYS).await?;
+            history.credit_at(now_ms).await
+        })
+        .await?;
+    Ok(first_day)
+}
+
+/// The export of the first 90 days, and pages of a miner's oldest rows.
+async fn history_of(member: &Member, first_day: u64) -> Result<Vec<Value>> {
+    let mut history = vec![export_of(member, first_day)?];
+    let credits = format!("credits?before={}", first_day + 25);
+    for list in ["statement?before=200", "rewards?before=25", &credits] {
+        let page = member
+            .process
+            .api(&format!("/api/v1/miners/{}/{list}", MINERS[1]))
+            .await?;
+        ensure!(page["items"][10].is_object(), "{list}: {page}");
+        history.push(page["items"].clone());
+    }
+    Ok(history)
+}
+
+fn export_of(member: &Member, first_day: u64) -> Result<Value> {
+    let until = start_ms(first_day + 90).to_string();
+    let options = ["--format", "csv", "--until", &until];
+    Ok(member.process.tell(&["ledger", "export"], &options)?.into())
+}
+
+/// Waits until a node has every file, and compares what it serves.
+async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()> {
+    wait::until("the node has every file", DEADLINE, || async {
+        let stages = stages(member)?;
+        Ok((stages.len() >= 2 && stages.iter().all(|it| it == "pruned")).then_some(()))
+    })
+    .await?;
+    member.process.tell(&["ledger", "verify"], &["--full"])?;
+    ensure!(
+        history_of(member, first_day).await? == history,
+        "the history differs"
+    );
+    Ok(())
+}
+
+/// Fails while the node lacks a file.
+fn stages(member: &Member) -> Result<Vec<Value>> {
+    let status = member.process.tell_json(&["ledger", "archive"], &[])?;
+    let segments = status["segments"].as_array().context("no segments")?;
+    Ok(Vec::from_iter(
+        segments.iter().map(|it| it["stage"].clone()),
+    ))
+}

@@ -1,0 +1,42 @@
+//! The manual's SQL, run by the DuckDB command-line client.
+
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::environment;
+use serde_json::Value;
+
+const PAGE: &str = include_str!("../../../docs/archive.md");
+
+/// Runs both queries in a coin's directory; each must recompute what the ledger recorded.
+pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {
+    if Command::new("duckdb").arg("-version").output().is_err() {
+        return environment::skip("it requires duckdb; run `make test-tools`");
+    }
+    let variables = format!(
+        "SET VARIABLE block = {block}; SET VARIABLE miner = '{miner}'; \
+         SET VARIABLE day = DATE '1970-01-01' + {day};"
+    );
+    let blocks = PAGE.split("```sql\n").skip(1);
+    let queries = Vec::from_iter(blocks.filter_map(|rest| rest.split("```").next()));
+    ensure!(queries.len() == 2, "{queries:?}");
+    for (query, count) in queries.into_iter().zip([3, 1]) {
+        let lines = query
+            .lines()
+            .filter(|line| !line.starts_with("SET VARIABLE"));
+        let sql = format!("{variables}\n{}", Vec::from_iter(lines).join("\n"));
+        let output = Command::new("duckdb")
+            .args(["-init", "/dev/null", "-json", "-c", &sql])
+            .current_dir(directory)
+            .output()?;
+        ensure!(output.status.success(), "{output:?}");
+        let rows: Vec<Value> = serde_json::from_slice(&output.stdout).context("no rows")?;
+        ensure!(rows.len() == count, "{rows:?}");
+        for row in rows {
+            let (computed, recorded) = (&row["computed_atomic"], &row["recorded_atomic"]);
+            ensure!(computed == recorded && recorded.as_u64() > Some(0), "{row}");
+        }
+    }
+    Ok(())
+}

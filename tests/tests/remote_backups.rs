@@ -1,0 +1,181 @@
+//! Backups in a real S3-compatible server: an outage, retention, damage, and a restore on a machine
+//! that has only the configuration.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_storage::{Storage, StorageError};
+use raftpool_tests::command::holds;
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::s3::S3Server;
+use raftpool_tests::wait;
+use serde_json::Value;
+
+const PREFIX: &str = "pools/main";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machine() -> Result<()> {
+    let Some(mut s3) = S3Server::start().await? else {
+        return Ok(());
+    };
+    check_storage(&s3).await?;
+    let storage = s3.storage(PREFIX)?;
+    let mut pool = Pool::start(PoolOptions::default()).await?;
+    pool.stop_node().await;
+    let config = std::fs::read_to_string(pool.config_file())?
+        + "\n[backup]\ndirectory = \"backups\"\nkeep = 2\n"
+        + &s3.section("backup.remote", PREFIX);
+    std::fs::write(pool.config_file(), &config)?;
+
+    s3.stop().await?;
+    pool.start_node(&[]).await?;
+    let node = &pool.node;
+    wait::until("the upload fails", DEADLINE, || async {
+        let failures = node.metric("raftpool_backup_copy_failures_total").await?;
+        Ok((failures > 0.0).then_some(()))
+    })
+    .await?;
+    node.tell(&["backup", "create"], &[])?;
+    holds(&node.refusal(&["backup", "list"], &[])?, "cannot access")?;
+    s3.resume().await?;
+
+    let mut names = Vec::new();
+    for reason in ["first", "second", "third"] {
+        node.tell(&["payout", "pause"], &["--reason", reason])?;
+        names.push(back_up(node).await?);
+        node.tell(&["payout", "resume"], &[])?;
+    }
+    ensure!(remote_names(node)? == names[1..], "{names:?}");
+    let newest = check_damage(node, &storage).await?;
+    check_files_are_those_needed(&storage).await?;
+
+    pool.kill_node().await;
+    for directory in ["data", "backups"] {
+        std::fs::remove_dir_all(pool.directory().join(directory))?;
+    }
+    let data = "data_directory = \"data\"";
+    let config = config.replace(data, &format!("id = 2\n{data}"));
+    std::fs::write(pool.config_file(), config)?;
+    let old = remote_names(&pool.node)?;
+    let verified = pool.node.tell(&["backup", "verify"], &[&newest])?;
+    holds(&verified, "every file is intact")?;
+    let restored = pool.node.tell(&["backup", "restore"], &[&newest])?;
+    holds(&restored, "payouts are paused")?;
+    pool.start_node(&[]).await?;
+    for _ in 0..2 {
+        back_up(&pool.node).await?;
+    }
+    // The retention of the new cluster leaves the old cluster's backups alone.
+    pool.node.tell(&["backup", "verify"], &[&old[0]])?;
+    pool.stop_node().await;
+    pool.verify_books()
+}
+
+/// What backups of a small ledger do not exercise.
+async fn check_storage(s3: &S3Server) -> Result<()> {
+    let storage = s3.storage("other")?;
+    let directory = tempfile::tempdir()?;
+    let (file, copy) = (directory.path().join("in"), directory.path().join("out"));
+    let large = b"0123456789".repeat(900_000);
+    std::fs::write(&file, &large)?;
+    storage.put_file("a/large", &file).await?;
+    storage.get_to_file("a/large", &copy).await?;
+    ensure!(std::fs::read(&copy)? == large, "the parts were mixed up");
+    ensure!(storage.get_range("a/large", 12..15).await? == "234");
+    ensure!(storage.get_range("a/large", 8_999_998..9_999_999).await? == "89");
+    ensure!(storage.head("a/large").await?.size_bytes == 9_000_000);
+
+    let (mut wrong_secret, mut wrong_bucket) = (s3.bucket("other"), s3.bucket("other"));
+    wrong_secret.secret_key.push('x');
+    wrong_bucket.name.push('x');
+    let denied = Storage::bucket(&wrong_secret)?.list("").await;
+    let is_denied = matches!(denied, Err(StorageError::Denied { .. }));
+    ensure!(is_denied, "{denied:?}");
+    let absent = Storage::bucket(&wrong_bucket)?.get("a/large").await;
+    let is_unreachable = matches!(absent, Err(StorageError::Unreachable { .. }));
+    ensure!(is_unreachable, "{absent:?}");
+    storage.delete("a/large").await?;
+    ensure!(
+        storage
+            .get("a/large")
+            .await
+            .is_err_and(|it| it.is_missing())
+    );
+    Ok(())
+}
+
+/// Damages a file that two backups share, and returns the name of the backup that repairs it.
+async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
+    let name = back_up(node).await?;
+    let verified = node.tell(&["backup", "verify"], &[&name, "--remote"])?;
+    holds(&verified, "not read again")?;
+    let indexes = storage.list("backups").await?;
+    let index = indexes.iter().find(|it| it.key.contains(&name));
+    let index = storage.get(&index.context("no index")?.key).await?;
+    let index: Value = serde_json::from_slice(&index)?;
+    let files = index["files"].as_array().context("no files")?;
+    // Every backup of one run of the node has the same `CURRENT`.
+    let file = files.iter().find(|file| file["name"] == "CURRENT");
+    let hash = file.and_then(|file| file["blake3"].as_str());
+    let hash = hash.context("no hash")?;
+    let objects = storage.list("files").await?;
+    let object = objects.iter().find(|object| object.key.ends_with(hash));
+    let key = &object.context("the file is not stored")?.key;
+
+    let mut bytes = storage.get(key).await?.to_vec();
+    bytes[0] ^= 1;
+    storage.put(key, bytes.into()).await?;
+    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
+    holds(&refused, key)?;
+    holds(&refused, "is damaged")?;
+    storage.delete(key).await?;
+    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
+    holds(&refused, &format!("{key} is missing"))?;
+    node.tell(&["backup", "verify"], &[&name])?;
+
+    let newest = back_up(node).await?;
+    let verified = node.tell(&["backup", "verify"], &[&name, "--remote", "--full"])?;
+    holds(&verified, "every file is intact")?;
+    Ok(newest)
+}
+
+async fn check_files_are_those_needed(storage: &Storage) -> Result<()> {
+    let (mut needed, mut references) = (BTreeSet::new(), 0);
+    for index in storage.list("backups").await? {
+        let index: Value = serde_json::from_slice(&storage.get(&index.key).await?)?;
+        for file in index["files"].as_array().context("no files")? {
+            needed.insert(file["blake3"].as_str().context("no hash")?.to_owned());
+            references += 1;
+        }
+    }
+    let stored = storage.list("files").await?;
+    let hashes = stored.iter().filter_map(|it| it.key.rsplit('/').next());
+    let hashes: BTreeSet<String> = hashes.map(str::to_owned).collect();
+    ensure!(hashes == needed, "{hashes:?} instead of {needed:?}");
+    ensure!(stored.len() < references, "no file is shared");
+    Ok(())
+}
+
+/// Creates a backup, and waits until it is uploaded and retention is applied.
+async fn back_up(node: &NodeProcess) -> Result<String> {
+    let created = node.tell(&["backup", "create"], &[])?;
+    let name = created.split(':').next().context("no name")?;
+    wait::until("the backup is uploaded", DEADLINE, || async {
+        let log = node.log();
+        let mut lines = log.lines().filter(|line| line.contains(name));
+        let is_copied = lines.any(|line| line.contains("backup copied off the host"));
+        Ok(is_copied.then_some(()))
+    })
+    .await
+    .with_context(|| node.log())?;
+    Ok(name.to_owned())
+}
+
+fn remote_names(node: &NodeProcess) -> Result<Vec<String>> {
+    let listed = node.tell(&["backup", "list"], &[])?;
+    let remote = listed
+        .lines()
+        .filter_map(|line| line.split_once(": remote, complete, "));
+    Ok(remote.map(|(name, _)| name.to_owned()).collect())
+}
