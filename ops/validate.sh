@@ -45,7 +45,9 @@ credentials() {
   found=$(awk -F'"' '/^#?\[/ { section = $0 } /^#?[a-z_]+_file = / && !/ca_file/ { print section, $2 }' "$1" | tr -d '#')
   wanted=$(printf '[%s] /run/credentials/raftpool.service/%s\n' wallet wallet-password accounts accounts.key \
     notifications.mail mail-password notifications.sms.twilio twilio-token notifications.sms.vonage vonage-secret \
-    notifications.sms.gateway gateway-secret notifications.telegram telegram-token)
+    notifications.sms.gateway gateway-secret notifications.telegram telegram-token \
+    backup.remote backup-secret-key archive.remote archive-secret-key gateways.paypal paypal-secret \
+    gateways.stripe stripe-key coins.monero.wallet monero-wallet-password coins.monero.options monero-daemon-password)
   [ "$found" = "$wanted" ] || fail "the installed example has these secrets: $found"
   while read -r _ file; do
     grep -q "^#\?LoadCredential=${file##*/}:" ops/systemd/raftpool.service || fail "the unit does not load $file"

@@ -16,6 +16,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .boxed(".raftpool.ledger.v1.BrandingChanged.after")
         // Most pools have none, and every batch of shares reads both records.
         .boxed(".raftpool.command.v1.Settings.incentives")
+        .boxed(".raftpool.command.v1.Settings.gateway")
         .boxed(".raftpool.command.v1.ChangeSettings.replaces")
         .boxed(".raftpool.ledger.v1.Miner.open_fees")
         .boxed(".raftpool.command.v1.AddCoin.settings")

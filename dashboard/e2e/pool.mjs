@@ -28,15 +28,15 @@ export async function json(url) {
   return response.ok ? response.json() : null;
 }
 
-/** Starts a pool whose nodes have `env` as well; `stop` ends it and removes what it wrote. */
-export async function startPool(env) {
+/** Starts a pool whose nodes have `env` as well, with `more` options of the demo; `stop` ends it and removes what it wrote. */
+export async function startPool(env, more = []) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
   const clock = join(directory, "clock");
   let ahead_ms = 0;
   // For every process that the tests start.
   process.env.RAFTPOOL_TEST_CLOCK_FILE = clock;
   // The tests create their own accounts and incentives.
-  const options = ["--plain", "--load=25", "--no-sample-data"];
+  const options = ["--plain", "--load=25", "--no-sample-data", ...more];
   const child = spawn(program, ["demo", "--directory", directory, ...options], {
     env: { ...process.env, ...env },
     stdio: ["ignore", "pipe", "pipe"],
@@ -129,4 +129,23 @@ export function startMiner(pool, address, worker) {
   const args = ["miner", `--pool=${pool}`, `--address=${address}`, `--worker=${worker}`];
   const child = spawn(program, [...args, "--threads=1", "--load=50"], { stdio: "ignore" });
   return () => child.kill("SIGKILL");
+}
+
+/** A simulated wallet with a key other than the pool's; `stop` ends it. */
+export async function startWallet(pool, seed) {
+  const file = join(pool.directory, `wallet-${seed}.json`);
+  const ports = ["daemon", "wallet", "control"].map((server) => `--${server}-port=0`);
+  const args = ["devnet", ...ports, `--wallet-seed=${seed}`, `--addresses-file=${file}`];
+  const child = spawn(program, [...args, "--exit-on-stdin-close"], {
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  await until("another wallet", () => existsSync(file));
+  const { wallet, pool_address } = JSON.parse(readFileSync(file, "utf8"));
+  return {
+    url: `${wallet}/json_rpc`,
+    address: pool_address,
+    user: "pool",
+    password: "pool",
+    stop: () => child.kill("SIGKILL"),
+  };
 }

@@ -14,6 +14,7 @@ import { failoverTests } from "./failover.mjs";
 import { fiatTests } from "./fiat.mjs";
 import { financeTests } from "./finance.mjs";
 import { firstShareTests } from "./first-share.mjs";
+import { gatewayTests } from "./gateways.mjs";
 import { incentiveTests } from "./incentives.mjs";
 import { invitationTests } from "./invitations.mjs";
 import { languageTests } from "./languages.mjs";
@@ -43,6 +44,8 @@ const PARTS = {
   incentives: incentiveTests,
   // After the clock has moved to a new day: a network registers only ten accounts a day.
   alerts: alertTests,
+  // Last, because it replaces the pool with one that has a payment provider.
+  gateways: gatewayTests,
 };
 const wanted = process.argv.slice(2);
 const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));
@@ -51,21 +54,29 @@ if (unknown) {
   process.exit(2);
 }
 
-const world = { browser: null, pool: null, balancer: null, mailbox: null };
+const world = { browser: null, pool: null, balancer: null, mailbox: null, replacePool };
+let apis = [];
+
+/** Starts a new pool with these options of the demo, in place of the present one. */
+async function replacePool(options) {
+  await world.pool?.stop();
+  world.pool = null;
+  const env = {
+    ...world.mailbox.env,
+    RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
+    // All visitors of the tests have one address, and open a page a second.
+    RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
+  };
+  world.pool = await startPool(env, options);
+  apis = [1, 2, 3].map(world.pool.api);
+}
 
 describe("dashboard", { concurrency: false }, () => {
   before(async () => {
     if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
-    let apis = [];
     world.balancer = await startBalancer(() => apis);
     world.mailbox = await startMailbox();
-    world.pool = await startPool({
-      ...world.mailbox.env,
-      RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
-      // All visitors of the tests have one address, and open a page a second.
-      RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
-    });
-    apis = [1, 2, 3].map(world.pool.api);
+    await world.replacePool();
     world.browser = await launch();
     await until(
       "a first block",

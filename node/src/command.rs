@@ -14,6 +14,7 @@ mod demo;
 mod devnet;
 mod doctor;
 mod examples;
+mod gateway;
 mod hasher;
 mod help;
 mod import;
@@ -83,6 +84,8 @@ enum Command {
     #[command(subcommand)]
     Payout(payout::PayoutCommand),
     #[command(subcommand)]
+    Gateway(gateway::GatewayCommand),
+    #[command(subcommand)]
     Pool(pool::PoolCommand),
     #[command(subcommand)]
     Price(price::PriceCommand),
@@ -121,6 +124,7 @@ impl Command {
     fn is_about_one_coin(&self) -> bool {
         match self {
             Self::Payout(_)
+            | Self::Gateway(_)
             | Self::Pool(_)
             | Self::Price(_)
             | Self::Token(_)
@@ -165,6 +169,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
         Command::Node(args) => runtime()?.block_on(node::execute(args)),
         Command::Coin(args) => runtime()?.block_on(coin::execute(args)),
         Command::Payout(args) => runtime()?.block_on(payout::execute(args, option)),
+        Command::Gateway(args) => runtime()?.block_on(gateway::execute(args, option)),
         Command::Pool(args) => runtime()?.block_on(pool::execute(args, option)),
         Command::Price(args) => runtime()?.block_on(price::execute(args, option)),
         Command::Branding(args) => runtime()?.block_on(branding::execute(args)),

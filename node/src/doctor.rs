@@ -5,6 +5,7 @@
 
 mod accounts;
 mod finding;
+pub(crate) mod gateways;
 mod host;
 mod names;
 mod node;
@@ -29,6 +30,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     }
     findings.extend(node.findings);
     findings.extend(accounts::examine(&config.raw));
+    findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
     for coin in config.coins() {
         for mut finding in coin.kind.examine(&coin).await {

@@ -18,6 +18,7 @@ mod endpoints;
 mod epoch;
 mod facts;
 mod founding;
+mod gateways;
 mod health_watch;
 mod interference;
 mod issuer;

@@ -610,6 +610,10 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceUnavailable"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayUnavailable"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayPaused"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleUnresolved"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleApprovalWanted"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-2:9100",alert="DiskLow"}', values: '0x400' }
       - { series: 'raftpool_disk_until_full_seconds{instance="node-1:9100"}', values: '86400x400' }
       - { series: 'raftpool_disk_until_full_seconds{instance="node-2:9100"}', values: '0x400' }
@@ -624,6 +628,34 @@ tests:
             exp_annotations:
               summary: 'the price feed has no current price'
               runbook: ops/runbooks/PriceUnavailable.md
+      - alertname: GatewayUnavailable
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'the leader cannot use a payment provider'
+              runbook: ops/runbooks/GatewayUnavailable.md
+      - alertname: GatewayPaused
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a payment gateway is paused'
+              runbook: ops/runbooks/GatewayPaused.md
+      - alertname: SaleUnresolved
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a sale has no known outcome'
+              runbook: ops/runbooks/SaleUnresolved.md
+      - alertname: SaleApprovalWanted
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a sale is waiting for approval'
+              runbook: ops/runbooks/SaleApprovalWanted.md
       - alertname: CertificateExpired
         eval_time: 11m
         exp_alerts:
@@ -874,3 +906,7 @@ tests:
       - { alertname: AccountsKeyMismatch, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoticesStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: PriceUnavailable, eval_time: 2h, exp_alerts: [] }
+      - { alertname: GatewayUnavailable, eval_time: 2h, exp_alerts: [] }
+      - { alertname: GatewayPaused, eval_time: 2h, exp_alerts: [] }
+      - { alertname: SaleUnresolved, eval_time: 2h, exp_alerts: [] }
+      - { alertname: SaleApprovalWanted, eval_time: 2h, exp_alerts: [] }

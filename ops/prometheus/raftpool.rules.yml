@@ -287,6 +287,34 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot archive old history'
           runbook: ops/runbooks/ArchiveStalled.md
+      - alert: GatewayUnavailable
+        expr: 'max(raftpool_health_findings{alert="GatewayUnavailable"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the leader cannot use a payment provider'
+          runbook: ops/runbooks/GatewayUnavailable.md
+      - alert: GatewayPaused
+        expr: 'max(raftpool_health_findings{alert="GatewayPaused"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a payment gateway is paused'
+          runbook: ops/runbooks/GatewayPaused.md
+      - alert: SaleUnresolved
+        expr: 'max(raftpool_health_findings{alert="SaleUnresolved"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a sale has no known outcome'
+          runbook: ops/runbooks/SaleUnresolved.md
+      - alert: SaleApprovalWanted
+        expr: 'max(raftpool_health_findings{alert="SaleApprovalWanted"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a sale is waiting for approval'
+          runbook: ops/runbooks/SaleApprovalWanted.md
       - alert: DiskLow
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskLow"}) > 0'
         for: 10m

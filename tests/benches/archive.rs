@@ -11,13 +11,13 @@ use anyhow::{Result, ensure};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers};
-use raftpool_ledger::Clock;
 use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::sample_settings;
 use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::{Attachment, BackupRequest, Identity, OnFatal, Store, StoreOptions};
@@ -88,6 +88,13 @@ async fn measure(days: u64, scale: (u64, u64)) -> Result<Figures> {
         history_days: RETENTION_DAYS,
         ..sample_settings()
     };
+    node.linearize().await?;
+    node.finalize(
+        raftpool_ledger::COMMAND_VERSION,
+        "benchmark",
+        "a new ledger",
+    )
+    .await?;
     let mut history = History::begin(node.clone(), settings, NEW_YEAR, scale).await?;
     let directory = Arc::new(ArchiveDirectory::new(&files));
     let mut keeper = keeper(&node, history.writer.clone(), directory.clone());

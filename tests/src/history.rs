@@ -6,9 +6,7 @@ use anyhow::Result;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CreditMiners, Settings, Share};
-use raftpool_ledger::testing::{
-    distribute_block, finalize_version, record_block, sample_share, settle_block,
-};
+use raftpool_ledger::testing::{distribute_block, record_block, sample_share, settle_block};
 
 use crate::credits::{Writer, noon_ms, paid_share};
 use crate::processes::MINERS;
@@ -38,7 +36,7 @@ pub struct History {
 }
 
 impl History {
-    /// Sets up an empty ledger on `first_day`.
+    /// Sets up an empty ledger, whose version is finalized, on `first_day`.
     ///
     /// # Errors
     /// When a command fails.
@@ -48,10 +46,7 @@ impl History {
         first_day: u64,
         (miners, blocks_per_day): (u64, u64),
     ) -> Result<Self> {
-        cluster.linearize().await?;
-        let term = cluster.leadership().term;
         let writer = Writer::new(cluster, first_day);
-        writer.propose(finalize_version(term)).await?;
         writer.offer(settings, RESERVE_ATOMIC).await?;
         Ok(Self {
             writer,

@@ -72,6 +72,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &["raftpool-proto", "raftpool-ledger", "raftpool-storage"],
     ),
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
+    (
+        "raftpool-gateway",
+        // Notifications only for their HTTP client.
+        &["raftpool-ledger", "raftpool-secrets", "raftpool-notify"],
+    ),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
 ];

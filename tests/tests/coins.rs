@@ -125,7 +125,10 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let third_sim = third.of_coin(SIMCOIN)?;
     ensure!(third_sim.stratum().is_none(), "it has no section");
     let summary = third_sim.api("/api/v1/pool").await?;
-    ensure!(summary["settings"]["pplns_fee_bps"] == 300, "{summary}");
+    ensure!(
+        summary["settings"]["schemes"][0]["fee_bps"] == 300,
+        "{summary}"
+    );
 
     let server = third.addresses().and_then(|all| all.dns).context("DNS")?;
     let serving = BTreeSet::from(["192.0.2.1", "192.0.2.2"].map(String::from));
@@ -152,7 +155,7 @@ async fn mine_and_pay(coin: Through<'_>) -> Result<u128> {
     mine_until_quiet(coin).await?;
     ensure!(audit_payouts(coin).await? >= 1, "nothing was paid");
     let summary = coin.node.api("/api/v1/pool").await?;
-    let fee_bps = summary["settings"]["pplns_fee_bps"].as_u64();
+    let fee_bps = summary["settings"]["schemes"][0]["fee_bps"].as_u64();
     let fee = reward * u128::from(fee_bps.context("the fee")?) / 10_000;
     let miner = format!("/api/v1/miners/{}", MINERS[0]);
     let miner = coin.node.api(&miner).await?;

@@ -130,6 +130,13 @@ pub enum Change {
         /// Which.
         payout_id: u64,
     },
+    /// A sale, a destination or a payment gateway was changed.
+    Gateway {
+        /// The name of the command.
+        action: String,
+        /// What it did.
+        summary: String,
+    },
     /// A reconciliation with the chain was booked, or a part of it.
     PayoutsReconciled {
         /// Whether payouts may be resumed since then.
@@ -335,6 +342,7 @@ fn read(change: Row) -> Result<Change> {
         },
         Row::PayoutApproved(payout_id) => Change::PayoutApproved { payout_id },
         Row::PayoutRejected(payout_id) => Change::PayoutRejected { payout_id },
+        Row::Gateway(row::GatewayAudit { action, summary }) => Change::Gateway { action, summary },
         Row::PayoutsReconciled(is_complete) => Change::PayoutsReconciled { is_complete },
         Row::PayoutAbandoned(payout_id) => Change::PayoutAbandoned { payout_id },
         Row::PayoutReleased(payout_id) => Change::PayoutReleased { payout_id },

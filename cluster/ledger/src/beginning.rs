@@ -21,7 +21,7 @@ use crate::state::Direction;
 use crate::stop::{ApplyError, Stop};
 use crate::version::known::COMMAND_VERSION;
 use crate::version::raise;
-use crate::{Outcome, key, notices, owners, payouts, users};
+use crate::{Outcome, key, notices, owners, payouts, sales, users};
 
 /// When the books began anew as those of another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -68,6 +68,7 @@ fn begin_coin(books: &mut Draft<'_>, reason: &str) -> Result<(), Stop> {
         };
         payouts::pause(books, &pause)?;
     }
+    sales::restore::begin(books, before.time_ms, reason)?;
     let beginning = row::Beginning {
         index: books.entry.index,
         time_ms: books.time_ms,

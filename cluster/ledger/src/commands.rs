@@ -10,8 +10,8 @@ use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
 use crate::{
     Outcome, Rejection, UserRejection, archive, bans, beginning, blocks, incentives, key, network,
-    notices, operators, owners, payouts, price, rewind, settings, shares, strays, sweep, terms,
-    tokens, users, version,
+    notices, operators, owners, payouts, price, rewind, sales, settings, shares, strays, sweep,
+    terms, tokens, users, version,
 };
 
 /// Writes what every row of the table says into the functions that ask for it.
@@ -86,13 +86,15 @@ commands! { (books, settings, command)
         5 if command.replaces.is_some(),
         6 if command.settings.as_ref().is_some_and(|it| it.operator_second_factor != 0),
         8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
-        10 if command.settings.as_ref().is_some_and(archive::is_configured) =>
+        10 if command.settings.as_ref().is_some_and(archive::is_configured),
+        11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
         settings::change(books, command);
     // The step itself: who proposes it has asked every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
-    AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured) =>
+    AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
+        11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
         crate::coin::registry::add(books, command);
     SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
 
@@ -128,7 +130,8 @@ commands! { (books, settings, command)
         9 if command.spend.as_ref().is_some_and(payouts::inputs::is_of_version_9) =>
         payouts::reconcile(books, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command),
-        4 if funds::is_correction(command) => funds::move_funds(books, settings, command);
+        4 if funds::is_correction(command), 11 if funds::is_of_purchases(command) =>
+        funds::move_funds(books, settings, command);
     ReverseMove(reason) "reverse_move" 4 => reversal::reverse(books, command);
     PayFeeRecipients "pay_fee_recipients" 8 => pool_fees::pay_recipients(books, settings, command);
     WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(books, settings, command);
@@ -139,6 +142,17 @@ commands! { (books, settings, command)
     StoreSegment "store_segment" 10 => archive::segments::store(books, command);
     PruneSegment "prune_segment" 10 => archive::prune::step(books, command);
     DiscardSegment "discard_segment" 10 => archive::segments::discard(books, command);
+
+    ReserveSale "reserve_sale" 11 => sales::reservation::reserve(books, settings, command);
+    ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(books, command);
+    AttemptSale "attempt_sale" 11 => sales::progress::attempt(books, command);
+    NoteSale(reason) "note_sale" 11 => sales::progress::note(books, command);
+    ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(books, command);
+    RecordSale(reason) "record_sale" 11 => sales::restore::record(books, settings, command);
+    PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(books, command);
+    ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(books, command);
+    WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(books, command);
+    ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(books, command);
 
     HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
@@ -161,7 +175,7 @@ commands! { (books, settings, command)
     NoteFailedLogIn "note_failed_log_in" 3, 6 if command.source.is_some() =>
         users::note_failure(since_3(books)?, command);
     ResetPassword "reset_password" 3 => users::reset_password(since_3(books)?, command);
-    ByUser "by_user" 3, 6 if users::needs_version_6(command) =>
+    ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command) =>
         users::change(since_3(books)?, command);
     CreateUser(reason) "create_user" 3 => operators::create(since_3(books)?, command);
     ManageUser(reason) "manage_user" 3 => operators::manage(since_3(books)?, command);

@@ -50,8 +50,9 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L5",
-        statement: "the in-flight amount equals the open payouts' debits from balances, and the \
-            fee budget equals their debits from the pool's fees",
+        statement: "the in-flight amount equals the open payouts' debits from balances, the fee \
+            budget equals their debits from the pool's fees, and the amounts selling and sold equal \
+            the open and the paid sales",
         fatal: true,
     },
     Invariant {
@@ -62,7 +63,8 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L7",
-        statement: "a miner's earnings = balance + in flight + paid + network fees - debt",
+        statement: "a miner's earnings = balance + in flight + paid + network fees + selling + \
+            sold - debt",
         fatal: true,
     },
     Invariant {
@@ -143,6 +145,7 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
         let detail = format!("fee budget {budget}, {open} in the open payout");
         return Err(broken("L5", detail));
     }
+    check_sales(state, &accounts)?;
     let window = load(state, &key::window())?.unwrap_or_default();
     if (window.first_entry == window.next_entry) != window.total_score.is_empty() {
         let (first, next) = (window.first_entry, window.next_entry);
@@ -152,6 +155,26 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
         ));
     }
     Ok(())
+}
+
+/// L5 for sales. A ledger that has never had one does not read their head.
+fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
+    let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
+        true => {
+            load(state, &key::sales_head())?
+                .unwrap_or_default()
+                .open_atomic
+        }
+        false => 0,
+    };
+    let [selling, sold, exchanged] =
+        [Account::Selling, Account::Sold, Account::Exchanged].map(|it| amount(accounts, it));
+    if selling == i128::from(open) && sold == -exchanged {
+        return Ok(());
+    }
+    let detail =
+        format!("{selling} selling, {open} in open sales, {sold} sold, {exchanged} exchanged");
+    Err(broken("L5", detail))
 }
 
 /// What an account holds.
@@ -200,6 +223,8 @@ pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop>
         miner.in_flight_atomic,
         miner.paid_atomic,
         miner.network_fees_atomic,
+        miner.selling_atomic,
+        miner.sold_atomic,
     ];
     let kept: u128 = kept.into_iter().map(u128::from).sum();
     if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == kept {

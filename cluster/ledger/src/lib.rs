@@ -37,6 +37,7 @@ pub mod incentives;
 mod journal;
 mod miners;
 mod payouts;
+pub mod sales;
 mod terms;
 
 pub mod archive;

@@ -13,7 +13,7 @@ use crate::draft::Draft;
 use crate::names::scheme_name;
 use crate::stop::Stop;
 use crate::version::has_security;
-use crate::{Outcome, Rejection, archive, incentives, key};
+use crate::{Outcome, Rejection, archive, incentives, key, sales};
 
 pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
 
@@ -110,6 +110,7 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     check_pool_wide(settings, coin)?;
     incentives::rules::check(settings)?;
     check_recipients(settings)?;
+    sales::settings::check(settings)?;
     archive::check_settings(settings)?;
     check_payout_rules(settings, coin)
 }

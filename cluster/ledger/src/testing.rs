@@ -6,6 +6,7 @@
 
 mod archive;
 mod coins;
+mod sales;
 mod samples;
 mod spoil;
 mod users;
@@ -30,6 +31,7 @@ pub use crate::commands::COMMAND_NAMES;
 pub use crate::key::RECORD_KINDS;
 pub use archive::MemoryArchive;
 pub use coins::*;
+pub use sales::*;
 pub use samples::*;
 pub use spoil::{spoil, spoil_miner};
 pub use users::*;

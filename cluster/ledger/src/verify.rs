@@ -11,7 +11,7 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
     StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miners,
-    network, notices, payouts, series, strays, terms, tokens, users, version, window,
+    network, notices, payouts, sales, series, strays, terms, tokens, users, version, window,
 };
 
 /// The sums of the journals that a verification found correct, so that the next one reads only newer
@@ -121,6 +121,7 @@ fn verify_coin(
     window::verify::check(&mut scan)?;
     blocks::verify::check(&mut scan, &accounts, &totals)?;
     payouts::verify::check(&mut scan, &accounts, &totals)?;
+    sales::verify::check(&mut scan, &accounts)?;
     terms::verify::check(&mut scan)?;
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;

@@ -9,6 +9,7 @@ mod corrections;
 mod incentives;
 mod pool_fees;
 mod price;
+mod sales;
 mod story;
 mod users;
 

@@ -8,6 +8,7 @@ mod model;
 mod owners;
 mod people;
 mod rules;
+mod sales;
 mod seasons;
 mod steps;
 
@@ -91,7 +92,43 @@ impl Log {
     }
 }
 
-/// The stories must reach everything, or the properties below would say little.
+/// What is rare has tests of its own.
+const RARE: &[&str] = &[
+    "report_block",
+    "acknowledge_block",
+    "close_owner_session",
+    "change_by_owner",
+    "adopt_block",
+    "reverse_move",
+    "pay_fee_recipients",
+    "withdraw_fees",
+    "rewind_time",
+    "set_price",
+    "set_branding",
+    "add_coin",
+    "import_balances",
+    "impose_ban",
+    "lift_broad_ban",
+    // They have a model of their own: `properties/sales.rs`.
+    "reserve_sale",
+    "approve_sale",
+    "attempt_sale",
+    "note_sale",
+    "resolve_sale",
+    "record_sale",
+    "pause_gateway",
+    "reconcile_gateway",
+    "waive_reconciliation",
+    "confirm_destination",
+    // It needs days to pass: `properties/seasons.rs`.
+    "credit_miners",
+    // They need months: `archive`.
+    "seal_segment",
+    "store_segment",
+    "prune_segment",
+    "discard_segment",
+];
+
 /// The commands of users move no money, and have random stories of their own in `users/random.rs`.
 const OF_USERS: &[&str] = &[
     "register_user",
@@ -114,6 +151,7 @@ const OF_USERS: &[&str] = &[
     "note_notices",
 ];
 
+/// The stories must reach everything, or the properties below would say little.
 #[test]
 fn random_stories_reach_every_outcome() {
     let mut runner = TestRunner::deterministic();
@@ -136,34 +174,9 @@ fn random_stories_reach_every_outcome() {
             *counts.entry(kind).or_default() += 1;
         }
     }
-    // What is rare has tests of its own.
-    let rare = [
-        "report_block",
-        "acknowledge_block",
-        "close_owner_session",
-        "change_by_owner",
-        "adopt_block",
-        "reverse_move",
-        "pay_fee_recipients",
-        "withdraw_fees",
-        "rewind_time",
-        "set_price",
-        "set_branding",
-        "add_coin",
-        "import_balances",
-        "impose_ban",
-        "lift_broad_ban",
-        // It needs days to pass: `properties/seasons.rs`.
-        "credit_miners",
-        // They need months: `archive`.
-        "seal_segment",
-        "store_segment",
-        "prune_segment",
-        "discard_segment",
-    ];
     let commands = COMMAND_NAMES
         .iter()
-        .filter(|name| !rare.contains(name) && !OF_USERS.contains(name));
+        .filter(|name| !RARE.contains(name) && !OF_USERS.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
         assert!(
             counts.get(kind).is_some_and(|count| *count >= 20),

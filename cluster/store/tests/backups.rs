@@ -115,6 +115,29 @@ async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_attachment_that_the_node_has_lost_outlives_retention() {
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_usual(&store, 0..5).await;
+    let archive = root.path().join("archive/journal");
+    fs::create_dir_all(&archive).unwrap();
+    fs::write(archive.join("1.parquet"), "one").unwrap();
+    fs::write(archive.join("2.parquet"), "two").unwrap();
+    let first = back_up(&store, root.path(), 1);
+    fs::rename(archive.join("2.parquet"), archive.join("2.superseded")).unwrap();
+    back_up(&store, root.path(), 2);
+    fs::remove_dir_all(root.path().join("archive")).unwrap();
+    back_up(&store, root.path(), 3);
+    let last = back_up(&store, root.path(), 4);
+    store.close().await.unwrap();
+    assert!(!first.exists());
+    verify(&last).unwrap();
+    let kept = last.join("archive/journal");
+    assert_eq!(fs::read(kept.join("1.parquet")).unwrap(), b"one");
+    assert!(kept.join("2.superseded").exists() && !kept.join("2.parquet").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn attachments_are_stored_once_verified_and_restored() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));

@@ -466,6 +466,52 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/admin/v1/coins": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody?: never;
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["CoinList"] & {
+              /**
+               * Format: int64
+               * @description Log index at which the value was read.
+               */
+              index: number;
+              /**
+               * Format: int64
+               * @description Ledger time at that log index.
+               */
+              ledger_time_ms: number;
+            };
+          };
+        };
+      };
+    };
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/admin/v1/fees": {
     parameters: {
       query?: never;
@@ -609,6 +655,130 @@ export interface paths {
       requestBody: {
         content: {
           "application/json": components["schemas"]["ReverseRequest"];
+        };
+      };
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["Changed"];
+          };
+        };
+      };
+    };
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/gateways": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody?: never;
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["GatewayStatus"] & {
+              /**
+               * Format: int64
+               * @description Log index at which the value was read.
+               */
+              index: number;
+              /**
+               * Format: int64
+               * @description Ledger time at that log index.
+               */
+              ledger_time_ms: number;
+            };
+          };
+        };
+      };
+    };
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/gateways/pause": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["GatewayRequest"];
+        };
+      };
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["Changed"];
+          };
+        };
+      };
+    };
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/gateways/resume": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["GatewayRequest"];
         };
       };
       responses: {
@@ -1488,6 +1658,215 @@ export interface paths {
     };
     put?: never;
     post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/sales": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody?: never;
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["SalesPage"] & {
+              /**
+               * Format: int64
+               * @description Log index at which the value was read.
+               */
+              index: number;
+              /**
+               * Format: int64
+               * @description Ledger time at that log index.
+               */
+              ledger_time_ms: number;
+            };
+          };
+        };
+      };
+    };
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/sales/approve": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["SaleDecision"];
+        };
+      };
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["Changed"];
+          };
+        };
+      };
+    };
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/sales/export": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody?: never;
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["SalesExport"] & {
+              /**
+               * Format: int64
+               * @description Log index at which the value was read.
+               */
+              index: number;
+              /**
+               * Format: int64
+               * @description Ledger time at that log index.
+               */
+              ledger_time_ms: number;
+            };
+          };
+        };
+      };
+    };
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/sales/reject": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["SaleDecision"];
+        };
+      };
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["Changed"];
+          };
+        };
+      };
+    };
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/admin/v1/sales/resolve": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    post: {
+      parameters: {
+        query?: never;
+        header?: never;
+        path?: never;
+        cookie?: never;
+      };
+      requestBody: {
+        content: {
+          "application/json": components["schemas"]["SaleResolution"];
+        };
+      };
+      responses: {
+        /** @description Success */
+        200: {
+          headers: {
+            [name: string]: unknown;
+          };
+          content: {
+            "application/json": components["schemas"]["Changed"];
+          };
+        };
+      };
+    };
     delete?: never;
     options?: never;
     head?: never;
@@ -2513,6 +2892,7 @@ export interface components {
       | "balances_imported"
       | "import_undone"
       | "time_rewound"
+      | "gateway_changed"
       | "price_set"
       | "price_accepted"
       | "price_cleared"
@@ -2692,6 +3072,27 @@ export interface components {
       /** @description What the responding node is waiting for before it can serve miners. */
       waiting_for: string | null;
     };
+    /** @description The coins that the responding node serves. */
+    CoinList: {
+      /** @description The coins in the order in which they were added, beginning with the default coin. */
+      coins: components["schemas"]["CoinSummary"][];
+    };
+    /** @description A coin of the pool. */
+    CoinSummary: {
+      /**
+       * Format: int32
+       * @description Number of decimal places: one coin is 10 to this power atomic units.
+       */
+      decimals: number;
+      /** @description Name of the coin for display. */
+      display_name: string;
+      /** @description Whether paths without a coin refer to this coin. */
+      is_default: boolean;
+      /** @description Name of the coin in paths. */
+      name: string;
+      /** @description Ticker symbol. */
+      symbol: string;
+    };
     /** @description Request body for `POST /admin/v1/blocks/confirm`. */
     ConfirmRequest: {
       /** @description Amount paid by the chain for the block, including fees. */
@@ -2855,6 +3256,97 @@ export interface components {
       /** @description The proposed settings. */
       settings: components["schemas"]["AdminSettings"];
     };
+    /** @description Today's budget (UTC), as decimal strings in the currency of the terms. */
+    GatewayBudget: {
+      /** @description Coins that the pool has bought and not withdrawn. */
+      bought_atomic: components["schemas"]["Decimal"];
+      /** @description What is left of the daily limit. */
+      remaining: string;
+      /** @description Coins in open sales. */
+      selling_atomic: components["schemas"]["Decimal"];
+      /** @description Total of today's sales before fees, including those that were returned. */
+      used: string;
+    };
+    /** @description Request body for pausing or resuming a gateway, or for waiving its reconciliation. */
+    GatewayRequest: {
+      /** @description The provider. */
+      provider: components["schemas"]["ProviderName"];
+      /** @description Reason for the change. */
+      reason: string;
+      /** @description For a pause: sales may be missing from the ledger, as after a restore. */
+      until_reconciled?: boolean | null;
+    };
+    /** @description The state of one provider. */
+    GatewayState: {
+      /** @description The differences that it found. */
+      differences: string[];
+      /** @description Whether on-chain payouts also wait for that reconciliation. */
+      holds_payouts: boolean;
+      /** @description Whether miners can choose it. */
+      is_offered: boolean;
+      /** @description Whether it can resume only after a reconciliation without differences. */
+      must_reconcile: boolean;
+      /** @description Why it is paused; null if it is not. */
+      paused_reason: string | null;
+      /**
+       * Format: uint64
+       * @description Number of payments that it compared.
+       */
+      payments: number;
+      /** @description The provider. */
+      provider: components["schemas"]["ProviderName"];
+      /**
+       * Format: uint64
+       * @description Time of the latest reconciliation; null if there was none.
+       */
+      reconciled_at_ms: number | null;
+    };
+    /** @description Response of `GET /admin/v1/gateways`. */
+    GatewayStatus: components["schemas"]["Source"] & {
+      /** @description Today's budget and the coins involved in sales. */
+      budget: components["schemas"]["GatewayBudget"];
+      /** @description The providers that are offered, paused, or were ever reconciled. */
+      gateways: components["schemas"]["GatewayState"][];
+      /** @description The open sales, oldest first. */
+      open_sales: components["schemas"]["SaleDetail"][];
+      /** @description The pool's terms; null if no provider is offered. */
+      terms: null | components["schemas"]["GatewayTerms"];
+    };
+    /**
+     * @description The terms on which the pool buys the coin. Amounts are decimal strings in `currency`, and the
+     *     limits apply to the amount before the fee.
+     */
+    GatewayTerms: {
+      /** @description ISO 4217 code of the currency. */
+      currency: string;
+      /** @description Maximum total of all miners' sales per UTC day. */
+      daily_limit: string;
+      /**
+       * Format: int32
+       * @description The proportional part of the fee.
+       */
+      fee_bps: number;
+      /** @description Maximum amount of the first sale to a destination. */
+      first_maximum: string;
+      /** @description The fixed part of the fee. */
+      fixed_fee: string;
+      /** @description Maximum amount of a sale. */
+      maximum: string;
+      /** @description Minimum amount of a sale. */
+      minimum: string;
+      /**
+       * @description Price of one coin before the spread, in billionths of the currency; null if there is no
+       *     current price, in which case nothing is sold.
+       */
+      price_nano: null | components["schemas"]["Decimal"];
+      /** @description The providers that the pool offers. */
+      providers: components["schemas"]["ProviderName"][];
+      /**
+       * Format: int32
+       * @description The spread, which is deducted from the price.
+       */
+      spread_bps: number;
+    };
     /** @description The metrics used to assess a node's health. A value is null if it does not apply to the node. */
     Gauges: {
       /**
@@ -2874,11 +3366,22 @@ export interface components {
       backup_copy_failures: number;
       /**
        * Format: uint64
+       * @description The same forecast for the disk of the backup directory.
+       */
+      backup_disk_full_in_ms: number | null;
+      /**
+       * Format: uint64
        * @description Number of failed backups since the node started.
        */
       backup_failures: number;
       /** @description The node's certificates. */
       certificates: components["schemas"]["Certificate"][];
+      /**
+       * Format: uint64
+       * @description Forecast time until the disk of the data directory is full; null if it is not growing or was
+       *     observed for less than 2 days.
+       */
+      disk_full_in_ms: number | null;
       /** @description Whether there is a problem with the node's API certificate. */
       is_api_certificate_faulty: boolean;
       /** @description Whether the node cannot read its ledger. */
@@ -2928,6 +3431,8 @@ export interface components {
     Health: "healthy" | "degraded" | "no_quorum";
     /** @description A health finding that needs attention. */
     HealthFinding: {
+      /** @description Name of the affected coin; null if the pool has only one, or if the finding concerns all. */
+      coin: string | null;
       /** @description Name of the fault or alarm, if the finding is one that a node reports. */
       fault: string | null;
       /** @description Unique key, which stays the same for as long as the finding persists. */
@@ -3078,6 +3583,10 @@ export interface components {
       | {
           /** @enum {string} */
           kind: "recipients";
+        }
+      | {
+          /** @enum {string} */
+          kind: "text";
         }
       | {
           /** @enum {string} */
@@ -3328,6 +3837,16 @@ export interface components {
        */
       top_nonce: number;
     };
+    /** @description A payout that is not yet final, with its approvals. */
+    OpenPayout: components["schemas"]["PayoutDetail"] & {
+      /** @description The approvals received so far. */
+      approvals: components["schemas"]["Approval"][];
+      /**
+       * Format: int32
+       * @description Total number of approvals required: 0, 1 or 2.
+       */
+      approvals_needed: number;
+    };
     /** @description Response of `GET /admin/v1/operator`: the operator who is logged in to the admin panel. */
     Operator: {
       /** @description Whether two-factor authentication (2FA) is enabled. */
@@ -3445,7 +3964,7 @@ export interface components {
     PayoutDetail: components["schemas"]["PayoutSummary"] & {
       /** @description The transfer to each recipient. */
       transfers: components["schemas"]["Transfer"][];
-      /** @description The signed transactions; at most one of them executes, because they share one nonce. */
+      /** @description The signed transactions; at most one of them executes, because they conflict on the chain. */
       variants: components["schemas"]["Variant"][];
     };
     /**
@@ -3475,7 +3994,8 @@ export interface components {
       id: number;
       /**
        * Format: uint64
-       * @description The on-chain account nonce that the payout is bound to.
+       * @description The number that the payout is bound to so that it executes at most once; on a chain with
+       *     accounts, the account nonce.
        */
       nonce: number;
       /**
@@ -3558,6 +4078,11 @@ export interface components {
      * @enum {string}
      */
     ProtocolName: "stratum" | "xatum" | "getwork";
+    /**
+     * @description A payment provider.
+     * @enum {string}
+     */
+    ProviderName: "paypal" | "stripe";
     /** @description Information about a node that its operator publishes. */
     PublicFacts: {
       /** @description Base URL of the node's API for browsers; null if not configured. */
@@ -3573,7 +4098,7 @@ export interface components {
     ReleaseRequest: {
       /**
        * Format: uint64
-       * @description ID of the payout; defaults to the open payout.
+       * @description ID of the payout; may be omitted if exactly one payout is open.
        */
       payout_id?: number | null;
       /** @description Reason for the cancellation. It is public. */
@@ -3669,6 +4194,131 @@ export interface components {
     Runbook: {
       /** @description The runbook, in Markdown. */
       markdown: string;
+    };
+    /** @description Request body for approving or rejecting a sale. */
+    SaleDecision: {
+      /** @description Reason for the change. */
+      reason: string;
+      /**
+       * Format: uint64
+       * @description Sale ID.
+       */
+      sale_id: number;
+    };
+    /** @description A sale, with the details that only operators see. */
+    SaleDetail: components["schemas"]["SaleReceipt"] & {
+      /** @description The approvals so far. */
+      approvals: components["schemas"]["Approval"][];
+      /**
+       * Format: int32
+       * @description Number of approvals that it needs.
+       */
+      approvals_needed: number;
+      /**
+       * Format: int32
+       * @description Number of requests that may have created the payment.
+       */
+      attempts: number;
+      /** @description Whether it is waiting for an approval. */
+      awaits_approval: boolean;
+      /** @description The idempotency key, by which the payment can be found at the provider. */
+      key: string;
+      /** @description What the provider charged the pool. */
+      provider_fee: string;
+    };
+    /** @description A sale of a miner's balance to the pool. Fiat amounts are decimal strings in `currency`. */
+    SaleReceipt: {
+      /** @description The miner's address. */
+      address: string;
+      /** @description Amount of the coin. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description Time at which the sale entered its status.
+       */
+      changed_at_ms: number;
+      /** @description ISO 4217 code of the currency. */
+      currency: string;
+      /** @description The pool's fee. */
+      fee: string;
+      /** @description Value of the coins after the spread. */
+      gross: string;
+      /**
+       * Format: uint64
+       * @description Sale ID.
+       */
+      id: number;
+      /** @description Amount that the miner receives. */
+      net: string;
+      /**
+       * Format: uint64
+       * @description Time at which the sale was recorded as paid; null if it never was.
+       */
+      paid_at_ms: number | null;
+      /**
+       * @description Price of one coin before the spread, in billionths of the currency; null for a sale that was
+       *     recovered from the provider's records.
+       */
+      price_nano: null | components["schemas"]["Decimal"];
+      /** @description The provider that makes the payment. */
+      provider: components["schemas"]["ProviderName"];
+      /** @description The provider's ID of the payment; null until it is known. */
+      provider_id: string | null;
+      /** @description Why the sale entered its status; may be empty. */
+      reason: string;
+      /**
+       * Format: uint64
+       * @description Time at which the coins were taken from the balance.
+       */
+      reserved_at_ms: number;
+      /**
+       * Format: int32
+       * @description The spread that was deducted from the price.
+       */
+      spread_bps: number;
+      /** @description Status of the sale. */
+      status: components["schemas"]["SaleStateName"];
+    };
+    /** @description Request body of `POST /admin/v1/sales/resolve`. */
+    SaleResolution: {
+      /** @description The status that the operator saw; the request is rejected if it has changed. */
+      from: components["schemas"]["SaleStateName"];
+      /** @description The provider's ID of the payment. */
+      provider_id?: string | null;
+      /** @description Reason for the change. */
+      reason: string;
+      /**
+       * Format: uint64
+       * @description Sale ID.
+       */
+      sale_id: number;
+      /** @description The new status. */
+      to: components["schemas"]["SaleStateName"];
+    };
+    /**
+     * @description Status of a sale. An `unknown` sale waits for an operator; the coins of a `returned` or `reversed` sale are back in the balance.
+     * @enum {string}
+     */
+    SaleStateName: "reserved" | "sending" | "sent" | "unknown" | "paid" | "returned" | "reversed";
+    /** @description Response of `GET /admin/v1/sales/export`. */
+    SalesExport: {
+      /** @description A part of the file. The first part begins with the header, and any other may be empty. */
+      csv: string;
+      /**
+       * Format: uint64
+       * @description Pass this as `before` to get the next part; null for the last part.
+       */
+      next_before: number | null;
+    };
+    /** @description Response of `GET /admin/v1/sales`. */
+    SalesPage: {
+      /** @description The sales, newest first. */
+      items: components["schemas"]["SaleDetail"][];
+      /**
+       * Format: uint64
+       * @description Pass this as `before` to get the next page; null on the last page.
+       */
+      next_before: number | null;
     };
     /**
      * @description A reward scheme.
@@ -3776,8 +4426,13 @@ export interface components {
        *     otherwise null.
        */
       nonce: null | components["schemas"]["NonceInsight"];
-      /** @description The open (not yet final) payout, with its signed transactions. */
+      /**
+       * @description The oldest open (not yet final) payout, with its signed transactions. The approval and nonce
+       *     fields refer to it.
+       */
       open_payout: null | components["schemas"]["PayoutDetail"];
+      /** @description All open payouts, oldest first. */
+      open_payouts: components["schemas"]["OpenPayout"][];
       /**
        * @description Description of the leader's current payout step, or of what it is waiting for; null if the
        *     leader does not respond.

@@ -124,6 +124,19 @@ export function useIncome(since_ms: number) {
   });
 }
 
+/** One month's payments and reversals as CSV, which the node sends in parts. */
+export async function exportSales(month: string): Promise<string> {
+  let csv = "";
+  let cursor: Query | null = {};
+  while (cursor !== null) {
+    const url: string = `${ADMIN}/sales/export?${textOf({ month, ...cursor })}`;
+    const part = await ask<Read<"/sales/export">>("GET", url);
+    csv += part.csv;
+    cursor = cursorOf(part);
+  }
+  return csv;
+}
+
 /** Outside PANEL_KEY, because no change in the panel affects it. */
 export const panelCoinsQuery = queryOptions({
   queryKey: ["/coins"],

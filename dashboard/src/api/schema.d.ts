@@ -36,7 +36,7 @@ export interface paths {
       path?: never;
       cookie?: never;
     };
-    /** Lists the account's addresses with their statistics. */
+    /** Lists the account's addresses of the coin, with their statistics. */
     get: operations["account_addresses"];
     put?: never;
     post?: never;
@@ -96,6 +96,66 @@ export interface paths {
      */
     put: operations["own_address"];
     post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses/{address}/payout-method": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    /**
+     * Has an owned address paid through PayPal or Stripe.
+     * @description Requires a login or step-up within the last 5 minutes. The change takes effect after 48 hours;
+     *     until then, the address is paid on chain.
+     */
+    put: operations["choose_payout_method"];
+    post?: never;
+    /** Has an address paid on chain again, with immediate effect. */
+    delete: operations["remove_payout_method"];
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses/{address}/sales": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Lists the account's sales from an address, newest first. */
+    get: operations["account_sales"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/addresses/{address}/stripe-onboarding": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    get?: never;
+    put?: never;
+    /**
+     * Starts or continues onboarding at Stripe.
+     * @description Requires a login or step-up within the last 5 minutes. After completing Stripe's form, choose
+     *     Stripe as the payout method with the returned ticket.
+     */
+    post: operations["start_stripe_onboarding"];
     delete?: never;
     options?: never;
     head?: never;
@@ -258,7 +318,10 @@ export interface paths {
       path?: never;
       cookie?: never;
     };
-    /** Exports the data that the pool stores about the account, as a file. */
+    /**
+     * Exports the data that the pool stores about the account, as a file.
+     * @description The export covers all coins, whichever one the path selects.
+     */
     get: operations["export_account"];
     put?: never;
     post?: never;
@@ -399,7 +462,7 @@ export interface paths {
       path?: never;
       cookie?: never;
     };
-    /** Lists the account's notifications from the last 7 days, newest first. */
+    /** Lists the account's notifications for all coins from the last 7 days, newest first. */
     get: operations["notices"];
     put?: never;
     post?: never;
@@ -551,6 +614,23 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/account/payout-methods": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Returns the terms of the pool's payment gateways and the payout method of each owned address. */
+    get: operations["payout_methods"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/account/payouts": {
     parameters: {
       query?: never;
@@ -594,10 +674,10 @@ export interface paths {
     };
     get?: never;
     /**
-     * Sets the address that receives the account's commissions.
-     * @description The first request also generates the account's permanent referral code. A change of payee takes
-     *     effect after 48 hours, unless the new payee's wallet can already reset the password. Setting the
-     *     current payee again cancels a pending change.
+     * Sets the address that receives the account's commissions in the coin.
+     * @description The first request also generates the account's permanent referral code, which is valid for all
+     *     coins. A change of payee takes effect after 48 hours, unless the new payee's wallet can already
+     *     reset the password. Setting the current payee again cancels a pending change.
      */
     put: operations["set_referrer"];
     post?: never;
@@ -641,6 +721,23 @@ export interface paths {
      * @description The response is sent before the username is looked up and is the same for every username.
      */
     post: operations["ask_reset_mail"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/account/sales/{id}": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Returns the receipt for one of the account's sales. */
+    get: operations["account_sale"];
+    put?: never;
+    post?: never;
     delete?: never;
     options?: never;
     head?: never;
@@ -1098,6 +1195,27 @@ export interface paths {
     };
     /** Get the pool's terms of service. */
     get: operations["service_terms"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/coins": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * List the pool's coins.
+     * @description Every other endpoint refers to the default coin. For another coin, insert `/coins/{name}` after
+     *     `/api/v1`, as in `/api/v1/coins/monero/pool`.
+     */
+    get: operations["coins"];
     put?: never;
     post?: never;
     delete?: never;
@@ -1707,6 +1825,27 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/miners/{address}/yearly.csv": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /**
+     * Download a miner's yearly statement as CSV.
+     * @description There is one row for each UTC day and kind of journal entry. The last columns contain the changes
+     *     to the miner's ledger accounts; `mature` is the balance. Amounts are in atomic units.
+     */
+    get: operations["yearly_csv"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/network": {
     parameters: {
       query?: never;
@@ -1955,14 +2094,18 @@ export interface components {
     };
     /** @description The data that the pool stores for an account, excluding secrets and contact destinations. */
     AccountExport: {
-      /** @description Username and addresses. */
+      /** @description Username, and the addresses of the default coin. */
       account: components["schemas"]["AccountOverview"];
-      /** @description Groups and worker settings. */
+      /** @description Payout methods and sales in the default coin. */
+      gateways: components["schemas"]["ExportedSales"];
+      /** @description Groups, and worker settings in all coins. */
       groups: unknown;
-      /** @description Tier status, referrals, referral code and commissions. */
+      /** @description Tier status, referrals, referral code and commissions in the default coin. */
       incentives: components["schemas"]["ExportedIncentives"];
       /** @description Contacts, notification settings and notification history. */
       notices: unknown;
+      /** @description Addresses and incentives in each of the pool's other coins. */
+      other_coins: components["schemas"]["ExportedCoin"][];
       /** @description 2FA methods, sessions, API tokens and links. */
       security: components["schemas"]["AccountSecurity"];
     };
@@ -2034,15 +2177,17 @@ export interface components {
     };
     /** @description The addresses of an account, with their statistics. */
     AccountMiners: {
-      /** @description All addresses of the account. */
+      /** @description The addresses of the account, of the coin that the path selects. */
       items: components["schemas"]["AccountMiner"][];
     };
     /** @description A user account. */
     AccountOverview: {
       /** @description The type of credential used for this request. */
       access: components["schemas"]["Access"];
-      /** @description The addresses that the account tracks. */
+      /** @description The addresses that the account tracks, of the coin that the path selects. */
       addresses: components["schemas"]["AccountAddress"][];
+      /** @description Names of all coins of which the account tracks an address. */
+      coins: string[];
       /**
        * Format: uint64
        * @description Registration time.
@@ -2149,22 +2294,26 @@ export interface components {
       private_name: string | null;
     };
     /**
-     * @description Balances of the ledger accounts. The five external sources (`income_atomic`, `expected_atomic`,
-     *     `deposits_atomic`, `reconciled_atomic` and `debt_atomic`) sum to the same amount as all other
-     *     accounts. `pool_fees_by_scheme_atomic` and `liabilities_atomic` are derived values, not
-     *     accounts.
+     * @description Balances of the ledger accounts. The external sources (`income_atomic`, `expected_atomic`,
+     *     `deposits_atomic`, `reconciled_atomic`, `debt_atomic` and `exchanged_atomic`) sum to the same
+     *     amount as all other accounts. `pool_fees_by_scheme_atomic` and `liabilities_atomic` are derived
+     *     values, not accounts.
      */
     Accounts: {
       /** @description Miner balances available for payout. */
       balances_atomic: components["schemas"]["Decimal"];
       /** @description The bonus pool for the next bonus. */
       bonus_atomic: components["schemas"]["Decimal"];
+      /** @description Coins that the pool has bought and not withdrawn. */
+      bought_atomic: components["schemas"]["Decimal"];
       /** @description Amount that miners received in excess of their earnings and have not repaid yet. */
       debt_atomic: components["schemas"]["Decimal"];
       /** @description Total deposited into the wallet by the operator. */
       deposits_atomic: components["schemas"]["Decimal"];
       /** @description Pool fees allocated to donations. */
       donations_atomic: components["schemas"]["Decimal"];
+      /** @description Total that the pool has paid for in a fiat currency; the source of `bought_atomic`. */
+      exchanged_atomic: components["schemas"]["Decimal"];
       /** @description Expected income from blocks that are not final. */
       expected_atomic: components["schemas"]["Decimal"];
       /** @description Amount that the pool set aside for the network fee of the open payout. */
@@ -2178,7 +2327,7 @@ export interface components {
       /** @description Total income from settled blocks. */
       income_atomic: components["schemas"]["Decimal"];
       /**
-       * @description Total owed to miners: the sum of `balances_atomic`, `in_flight_atomic` and
+       * @description Total owed to miners: the sum of `balances_atomic`, `in_flight_atomic`, `selling_atomic` and
        *     `undistributed_atomic`.
        */
       liabilities_atomic: components["schemas"]["Decimal"];
@@ -2200,6 +2349,10 @@ export interface components {
       reserve_atomic: components["schemas"]["Decimal"];
       /** @description Rounding remainders. */
       rounding_atomic: components["schemas"]["Decimal"];
+      /** @description Amount in sales that are not final yet. */
+      selling_atomic: components["schemas"]["Decimal"];
+      /** @description Total that miners have sold to the pool through payment gateways. */
+      sold_atomic: components["schemas"]["Decimal"];
       /** @description Rewards of settled blocks that have not been credited to miners yet. */
       undistributed_atomic: components["schemas"]["Decimal"];
     };
@@ -2444,6 +2597,19 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the log index and ledger time at which it was read. */
+    At_CoinList: components["schemas"]["CoinList"] & {
+      /**
+       * Format: uint64
+       * @description Log index at which the value was read.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time at that log index.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the log index and ledger time at which it was read. */
     At_Contacts: components["schemas"]["Contacts"] & {
       /**
        * Format: uint64
@@ -2626,6 +2792,19 @@ export interface components {
     };
     /** @description A value, with the log index and ledger time at which it was read. */
     At_NoticeSettings: components["schemas"]["NoticeSettings"] & {
+      /**
+       * Format: uint64
+       * @description Log index at which the value was read.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time at that log index.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the log index and ledger time at which it was read. */
+    At_OnboardingLink: components["schemas"]["OnboardingLink"] & {
       /**
        * Format: uint64
        * @description Log index at which the value was read.
@@ -2918,6 +3097,27 @@ export interface components {
       ledger_time_ms: number;
     };
     /** @description A value, with the log index and ledger time at which it was read. */
+    At_PageBack_SaleReceipt: {
+      /** @description The items, newest first. */
+      items: components["schemas"]["SaleReceipt"][];
+      /**
+       * Format: uint64
+       * @description Pass this as `before` to get the next page; null on the last page.
+       */
+      next_before: number | null;
+    } & {
+      /**
+       * Format: uint64
+       * @description Log index at which the value was read.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time at that log index.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the log index and ledger time at which it was read. */
     At_PageBack_StatementLine: {
       /** @description The items, newest first. */
       items: (components["schemas"]["JournalEntry"] & {
@@ -3060,9 +3260,22 @@ export interface components {
     At_PayoutDetail: (components["schemas"]["PayoutSummary"] & {
       /** @description The transfer to each recipient. */
       transfers: components["schemas"]["Transfer"][];
-      /** @description The signed transactions; at most one of them executes, because they share one nonce. */
+      /** @description The signed transactions; at most one of them executes, because they conflict on the chain. */
       variants: components["schemas"]["Variant"][];
     }) & {
+      /**
+       * Format: uint64
+       * @description Log index at which the value was read.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time at that log index.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the log index and ledger time at which it was read. */
+    At_PayoutMethods: components["schemas"]["PayoutMethods"] & {
       /**
        * Format: uint64
        * @description Log index at which the value was read.
@@ -3133,6 +3346,19 @@ export interface components {
     };
     /** @description A value, with the log index and ledger time at which it was read. */
     At_ReserveAnswer: components["schemas"]["ReserveAnswer"] & {
+      /**
+       * Format: uint64
+       * @description Log index at which the value was read.
+       */
+      index: number;
+      /**
+       * Format: uint64
+       * @description Ledger time at that log index.
+       */
+      ledger_time_ms: number;
+    };
+    /** @description A value, with the log index and ledger time at which it was read. */
+    At_SaleReceipt: components["schemas"]["SaleReceipt"] & {
       /**
        * Format: uint64
        * @description Log index at which the value was read.
@@ -3525,12 +3751,24 @@ export interface components {
     };
     /** @description Request body for choosing the address that receives commissions. */
     ChoosePayee: {
-      /** @description An address that the account tracks. */
+      /** @description An address of this coin that the account tracks. */
       payee: string;
+    };
+    /** @description Request body of `PUT /api/v1/account/addresses/{address}/payout-method`. */
+    ChoosePayoutMethod: {
+      /** @description For PayPal: the email address of the PayPal account. */
+      email?: string | null;
+      /** @description The provider. */
+      provider: components["schemas"]["ProviderName"];
+      /** @description For Stripe: the ticket of a completed onboarding. */
+      ticket?: string | null;
     };
     /** @description Request body for hiding inactive workers. */
     ClearWorkers: {
-      /** @description Restricts the operation to workers of this address. */
+      /**
+       * @description Restricts the operation to workers of this address. By default, it applies to all addresses
+       *     of the coin that the path selects.
+       */
       address?: string | null;
       /**
        * Format: uint64
@@ -3539,6 +3777,27 @@ export interface components {
        */
       silent_since_ms: number;
     };
+    /** @description The coins that the responding node serves. */
+    CoinList: {
+      /** @description The coins in the order in which they were added, beginning with the default coin. */
+      coins: components["schemas"]["CoinSummary"][];
+    };
+    /** @description A coin of the pool. */
+    CoinSummary: {
+      /**
+       * Format: int32
+       * @description Number of decimal places: one coin is 10 to this power atomic units.
+       */
+      decimals: number;
+      /** @description Name of the coin for display. */
+      display_name: string;
+      /** @description Whether paths without a coin refer to this coin. */
+      is_default: boolean;
+      /** @description Name of the coin in paths. */
+      name: string;
+      /** @description Ticker symbol. */
+      symbol: string;
+    };
     /** @description Request body for verifying a contact. */
     ConfirmContact: {
       /** @description The eight-digit verification code. Spaces and hyphens are ignored. */
@@ -3546,7 +3805,7 @@ export interface components {
     };
     /** @description Response of `/api/v1/connect`. */
     Connect: {
-      /** @description Address prefix of the network, without the colon. */
+      /** @description Address prefix of the network, without the colon; empty if addresses have no prefix. */
       address_prefix: string;
       /** @description External links. */
       links: components["schemas"]["Links"];
@@ -3783,11 +4042,32 @@ export interface components {
       | "debt_repaid"
       | "credit_offset"
       | "opening_balance"
-      | "fees_paid";
+      | "fees_paid"
+      | "sale_reserved"
+      | "sale_paid"
+      | "sale_returned";
+    /** @description The section of an account export for one coin. */
+    ExportedCoin: {
+      /** @description The addresses of this coin that the account tracks. */
+      addresses: components["schemas"]["AccountAddress"][];
+      /** @description Payout methods and sales in this coin. */
+      gateways: components["schemas"]["ExportedSales"];
+      /** @description Tier status, referrals and commissions in this coin. */
+      incentives: components["schemas"]["ExportedIncentives"];
+      /** @description Name of the coin. */
+      name: string;
+    };
     /** @description The incentives section of an account export. */
     ExportedIncentives: components["schemas"]["AccountIncentives"] & {
       /** @description Daily commissions, newest first; at most 10,000 days. */
       commissions: components["schemas"]["DayCommission"][];
+    };
+    /** @description The section of an account export about payment gateways. */
+    ExportedSales: {
+      /** @description The payout method of each owned address. */
+      methods: components["schemas"]["PayoutMethod"][];
+      /** @description The account's sales from its addresses. */
+      sales: components["schemas"]["SaleReceipt"][];
     };
     /** @description Request body for reauthentication (step-up): the login credentials without the username. */
     Factors: {
@@ -3826,6 +4106,41 @@ export interface components {
       to_pot_atomic: components["schemas"]["Decimal"];
       /** @description Commission that the pool paid to the address's referrer. */
       to_referrer_atomic: components["schemas"]["Decimal"];
+    };
+    /**
+     * @description The terms on which the pool buys the coin. Amounts are decimal strings in `currency`, and the
+     *     limits apply to the amount before the fee.
+     */
+    GatewayTerms: {
+      /** @description ISO 4217 code of the currency. */
+      currency: string;
+      /** @description Maximum total of all miners' sales per UTC day. */
+      daily_limit: string;
+      /**
+       * Format: int32
+       * @description The proportional part of the fee.
+       */
+      fee_bps: number;
+      /** @description Maximum amount of the first sale to a destination. */
+      first_maximum: string;
+      /** @description The fixed part of the fee. */
+      fixed_fee: string;
+      /** @description Maximum amount of a sale. */
+      maximum: string;
+      /** @description Minimum amount of a sale. */
+      minimum: string;
+      /**
+       * @description Price of one coin before the spread, in billionths of the currency; null if there is no
+       *     current price, in which case nothing is sold.
+       */
+      price_nano: null | components["schemas"]["Decimal"];
+      /** @description The providers that the pool offers. */
+      providers: components["schemas"]["ProviderName"][];
+      /**
+       * Format: int32
+       * @description The spread, which is deducted from the price.
+       */
+      spread_bps: number;
     };
     /** @description A worker group. */
     Group: {
@@ -4241,11 +4556,15 @@ export interface components {
       network_fees_atomic: components["schemas"]["Decimal"];
       /** @description Total amount paid to the address. */
       paid_atomic: components["schemas"]["Decimal"];
+      /** @description Amount in a sale to the pool that is not final yet. */
+      selling_atomic: components["schemas"]["Decimal"];
       /**
        * Format: uint64
        * @description Total accepted shares.
        */
       shares: number;
+      /** @description Total amount sold to the pool. */
+      sold_atomic: components["schemas"]["Decimal"];
       /** @description The miner's fraction of the PPLNS window; null if the window is empty. */
       window_share: string | null;
       /** @description Total accepted work. */
@@ -4592,6 +4911,11 @@ export interface components {
       /** @description Total amount of all subjects; null if the notification does not concern an amount. */
       amount_atomic: null | components["schemas"]["Decimal"];
       /**
+       * @description Name of the coin that the subjects and the amount belong to; null for the default coin, and
+       *     if the notification concerns no coin.
+       */
+      coin: string | null;
+      /**
        * Format: uint64
        * @description ID of the contact, which may have been removed since.
        */
@@ -4750,11 +5074,18 @@ export interface components {
       /** @description The name by which miners select the scheme. */
       name: components["schemas"]["SchemeName"];
     };
+    /** @description A link to Stripe's onboarding form. */
+    OnboardingLink: {
+      /** @description Identifies the Stripe account in later requests of the same user. */
+      ticket: string;
+      /** @description The link, which works once and for a few minutes. */
+      url: string;
+    };
     /** @description Request body for creating a session. */
     OpenSession: {
       /** @description Whether to revoke all other sessions of the address. */
       end_others?: boolean;
-      /** @description The signature returned by the wallet: 128 hex digits. */
+      /** @description The signature exactly as the coin's wallet returned it. */
       signature: string;
       /** @description The challenge text that was signed. */
       text: string;
@@ -4790,7 +5121,10 @@ export interface components {
        * @description Time at which `next_payee` takes effect.
        */
       next_payee_from_ms: number | null;
-      /** @description The address that receives the commissions; empty if it was removed from the account. */
+      /**
+       * @description The address that receives the commissions in this coin; empty if none has been chosen or it
+       *     was removed from the account.
+       */
       payee: string;
       /**
        * Format: uint64
@@ -5020,8 +5354,39 @@ export interface components {
     PayoutDetail: components["schemas"]["PayoutSummary"] & {
       /** @description The transfer to each recipient. */
       transfers: components["schemas"]["Transfer"][];
-      /** @description The signed transactions; at most one of them executes, because they share one nonce. */
+      /** @description The signed transactions; at most one of them executes, because they conflict on the chain. */
       variants: components["schemas"]["Variant"][];
+    };
+    /** @description How one address is paid. */
+    PayoutMethod: {
+      /** @description The miner's address. */
+      address: string;
+      /**
+       * @description The PayPal email address or the Stripe account ID; null without a provider, or if this node
+       *     cannot decrypt it.
+       */
+      destination: string | null;
+      /**
+       * Format: uint64
+       * @description End of the waiting period, until which the address is paid on chain; null once it is over.
+       */
+      effective_at_ms: number | null;
+      /**
+       * @description Why no sale is due: `no_destination`, `not_offered`, `pending`, `paused`, `held`, `open`,
+       *     `waiting`, `no_price`, `daily_limit` or `below_minimum`; null if one is due.
+       */
+      obstacle: string | null;
+      /** @description The chosen provider; null if the address is paid on chain. */
+      provider: null | components["schemas"]["ProviderName"];
+      /** @description The sale that is due now; null if there is none. */
+      quote: null | components["schemas"]["SaleQuote"];
+    };
+    /** @description How the addresses that an account owns are paid. */
+    PayoutMethods: {
+      /** @description One item for each owned address. */
+      items: components["schemas"]["PayoutMethod"][];
+      /** @description The pool's terms; null if it offers no payment gateway for the coin. */
+      terms: null | components["schemas"]["GatewayTerms"];
     };
     /** @description Balances that have reached their payout threshold and are not on hold; at most one second old. */
     PayoutQueue: {
@@ -5084,7 +5449,8 @@ export interface components {
       id: number;
       /**
        * Format: uint64
-       * @description The on-chain account nonce that the payout is bound to.
+       * @description The number that the payout is bound to so that it executes at most once; on a chain with
+       *     accounts, the account nonce.
        */
       nonce: number;
       /**
@@ -5138,7 +5504,8 @@ export interface components {
       | "contact_added"
       | "contact_removed"
       | "factors_changed"
-      | "payee_changed";
+      | "payee_changed"
+      | "payout_method_changed";
     /** @description `event: ping`, sent when the stream has been idle. */
     Ping: {
       /**
@@ -5206,6 +5573,8 @@ export interface components {
     };
     /** @description The pool's reward and payout settings. */
     PoolSettings: {
+      /** @description Whether miners can be paid through a payment gateway. */
+      has_gateways: boolean;
       /** @description Whether the pool offers rebates, referrals or a bonus. See `/api/v1/incentives`. */
       has_incentives: boolean;
       /** @description Name of the network. */
@@ -5317,7 +5686,9 @@ export interface components {
       | "login_wrong"
       | "second_factor_required"
       | "step_up_required"
-      | "forbidden";
+      | "forbidden"
+      | "gateway_unavailable"
+      | "onboarding_incomplete";
     /** @description One miner's weight and portion of a block reward. */
     ProofPart: {
       /** @description The miner's portion. */
@@ -5337,6 +5708,11 @@ export interface components {
      * @enum {string}
      */
     ProtocolName: "stratum" | "xatum" | "getwork";
+    /**
+     * @description A payment provider.
+     * @enum {string}
+     */
+    ProviderName: "paypal" | "stripe";
     /** @description Public information about one node. */
     PublicNode: {
       /** @description Base URL of the node's API for browsers; null if not configured. */
@@ -5610,6 +5986,71 @@ export interface components {
      * @enum {string}
      */
     RoleName: "leader" | "follower" | "candidate" | "learner" | "stopped" | "unreachable";
+    /** @description A sale at the current price. */
+    SaleQuote: {
+      /** @description Amount of the coin. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /** @description Amount that the miner would receive, in the currency of the terms. */
+      net: string;
+    };
+    /** @description A sale of a miner's balance to the pool. Fiat amounts are decimal strings in `currency`. */
+    SaleReceipt: {
+      /** @description The miner's address. */
+      address: string;
+      /** @description Amount of the coin. */
+      amount_atomic: components["schemas"]["Decimal"];
+      /**
+       * Format: uint64
+       * @description Time at which the sale entered its status.
+       */
+      changed_at_ms: number;
+      /** @description ISO 4217 code of the currency. */
+      currency: string;
+      /** @description The pool's fee. */
+      fee: string;
+      /** @description Value of the coins after the spread. */
+      gross: string;
+      /**
+       * Format: uint64
+       * @description Sale ID.
+       */
+      id: number;
+      /** @description Amount that the miner receives. */
+      net: string;
+      /**
+       * Format: uint64
+       * @description Time at which the sale was recorded as paid; null if it never was.
+       */
+      paid_at_ms: number | null;
+      /**
+       * @description Price of one coin before the spread, in billionths of the currency; null for a sale that was
+       *     recovered from the provider's records.
+       */
+      price_nano: null | components["schemas"]["Decimal"];
+      /** @description The provider that makes the payment. */
+      provider: components["schemas"]["ProviderName"];
+      /** @description The provider's ID of the payment; null until it is known. */
+      provider_id: string | null;
+      /** @description Why the sale entered its status; may be empty. */
+      reason: string;
+      /**
+       * Format: uint64
+       * @description Time at which the coins were taken from the balance.
+       */
+      reserved_at_ms: number;
+      /**
+       * Format: int32
+       * @description The spread that was deducted from the price.
+       */
+      spread_bps: number;
+      /** @description Status of the sale. */
+      status: components["schemas"]["SaleStateName"];
+    };
+    /**
+     * @description Status of a sale. An `unknown` sale waits for an operator; the coins of a `returned` or `reversed` sale are back in the balance.
+     * @enum {string}
+     */
+    SaleStateName: "reserved" | "sending" | "sent" | "unknown" | "paid" | "returned" | "reversed";
     /** @description The fee of a reward scheme with a rebate applied. */
     SchemeFee: {
       /** @description The fee after the rebate, as a ratio: "0.007500" is 0.75%. */
@@ -5718,7 +6159,7 @@ export interface components {
     };
     /** @description Request body that proves that the account owns an address. */
     SignedText: {
-      /** @description The signature returned by the wallet: 128 hex digits. */
+      /** @description The signature, as returned by the coin's wallet. */
       signature: string;
       /** @description The challenge text that was signed. */
       text: string;
@@ -5773,6 +6214,13 @@ export interface components {
        * @description Rebate of the best tier reached. The operator may have set a higher rebate for an address.
        */
       tier_rebate_bps: number;
+    };
+    /** @description Request body of `POST /api/v1/account/addresses/{address}/stripe-onboarding`. */
+    StartOnboarding: {
+      /** @description Two-letter ISO 3166 code of the miner's country; defaults to the pool's country. */
+      country?: string | null;
+      /** @description The ticket of an earlier onboarding, to continue it. */
+      ticket?: string | null;
     };
     /** @description A miner's part of a journal entry. */
     StatementLine: components["schemas"]["JournalEntry"] & {
@@ -5960,11 +6408,11 @@ export interface components {
     };
     /** @description A wallet signature that authorizes a password reset. */
     WalletProof: {
-      /** @description An address that the account owns. */
+      /** @description An address that the account owns, of the coin that the path selects. */
       address: string;
       /** @description Username. */
       name: string;
-      /** @description The signature returned by the wallet: 128 hex digits. */
+      /** @description The signature, as returned by the coin's wallet. */
       signature: string;
       /** @description The challenge text that was signed. */
       text: string;
@@ -6403,6 +6851,142 @@ export interface operations {
           [name: string]: unknown;
         };
         content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  choose_payout_method: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["ChoosePayoutMethod"];
+      };
+    };
+    responses: {
+      /** @description The waiting period has begun */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  remove_payout_method: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description The address is paid on chain */
+      204: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content?: never;
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+      504: components["responses"]["Unknown"];
+    };
+  };
+  account_sales: {
+    parameters: {
+      query?: {
+        /** @description Pagination cursor: the `next_before` value of the previous page. */
+        before?: number;
+        /** @description Maximum number of items to return. */
+        limit?: number;
+        /** @description Minimum log index of the response. The node waits briefly to reach this index, and returns 503 `index_not_reached` if it does not. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Data as of the returned log index */
+      200: {
+        headers: {
+          /** @description Log index at which the response was read. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PageBack_SaleReceipt"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
+  start_stripe_onboarding: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        "application/json": components["schemas"]["StartOnboarding"];
+      };
+    };
+    responses: {
+      /** @description A link to Stripe's form */
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_OnboardingLink"];
+        };
       };
       400: components["responses"]["BadRequest"];
       401: components["responses"]["Unauthorized"];
@@ -7343,6 +7927,38 @@ export interface operations {
       504: components["responses"]["Unknown"];
     };
   };
+  payout_methods: {
+    parameters: {
+      query?: {
+        /** @description Minimum log index of the response. The node waits briefly to reach this index, and returns 503 `index_not_reached` if it does not. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Data as of the returned log index */
+      200: {
+        headers: {
+          /** @description Log index at which the response was read. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_PayoutMethods"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   account_payouts: {
     parameters: {
       query?: {
@@ -7493,6 +8109,41 @@ export interface operations {
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
       504: components["responses"]["Unknown"];
+    };
+  };
+  account_sale: {
+    parameters: {
+      query?: {
+        /** @description Minimum log index of the response. The node waits briefly to reach this index, and returns 503 `index_not_reached` if it does not. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description Sale ID. */
+        id: number;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Data as of the returned log index */
+      200: {
+        headers: {
+          /** @description Log index at which the response was read. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_SaleReceipt"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      401: components["responses"]["Unauthorized"];
+      403: components["responses"]["Forbidden"];
+      404: components["responses"]["NotFound"];
+      409: components["responses"]["Refused"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
     };
   };
   secure_account: {
@@ -8398,6 +9049,34 @@ export interface operations {
       503: components["responses"]["Unavailable"];
     };
   };
+  coins: {
+    parameters: {
+      query?: {
+        /** @description Minimum log index of the response. The node waits briefly to reach this index, and returns 503 `index_not_reached` if it does not. */
+        min_index?: number;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Data as of the returned log index */
+      200: {
+        headers: {
+          /** @description Log index at which the response was read. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["At_CoinList"];
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
+    };
+  };
   connect: {
     parameters: {
       query?: {
@@ -8536,12 +9215,15 @@ export interface operations {
           | "deposits"
           | "reconciled"
           | "debt"
+          | "exchanged"
           | "mature"
           | "in_flight"
           | "paid"
           | "network_fees"
           | "immature"
           | "undistributed"
+          | "selling"
+          | "sold"
           | "fees_pplns"
           | "fees_solo"
           | "fees_pps"
@@ -8552,7 +9234,8 @@ export interface operations {
           | "fee_budget"
           | "network_fees_pool"
           | "incentives"
-          | "bonus";
+          | "bonus"
+          | "bought";
         /** @description Return only data from this time onwards, in milliseconds since the Unix epoch. */
         since_ms?: number;
         /** @description Pagination cursor: the `next_after` value of the previous page. */
@@ -9524,6 +10207,40 @@ export interface operations {
       429: components["responses"]["TooManyRequests"];
       503: components["responses"]["Unavailable"];
       504: components["responses"]["Unknown"];
+    };
+  };
+  yearly_csv: {
+    parameters: {
+      query?: {
+        /** @description Calendar year (UTC), from 1970 to 9998. Defaults to the current year. */
+        year?: number;
+        /** @description Minimum log index of the response. The node waits briefly to reach this index, and returns 503 `index_not_reached` if it does not. */
+        min_index?: number;
+      };
+      header?: never;
+      path: {
+        /** @description The miner's address. */
+        address: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description Data as of the log index in the `x-raftpool-index` header */
+      200: {
+        headers: {
+          /** @description Log index at which the response was read. */
+          "x-raftpool-index"?: number;
+          [name: string]: unknown;
+        };
+        content: {
+          "text/csv": string;
+        };
+      };
+      400: components["responses"]["BadRequest"];
+      404: components["responses"]["NotFound"];
+      429: components["responses"]["TooManyRequests"];
+      503: components["responses"]["Unavailable"];
     };
   };
   network: {

@@ -1,7 +1,7 @@
 // The pages of accounts. Secrets of links stand in the fragment, which no server or proxy logs.
 
 import { createRoute, redirect } from "@tanstack/react-router";
-import { preloadedPage } from "@/app/lazy-page";
+import { lazyPage, preloadedPage } from "@/app/lazy-page";
 import { checkAddress } from "@/lib/address";
 import { RANGES } from "@/lib/range";
 import { rootRoute } from "./root";
@@ -81,6 +81,13 @@ const fees = createRoute({
   component: preloadedPage(() => import("@/features/account/fees/page")),
 });
 
+const payouts = createRoute({
+  getParentRoute: () => own,
+  path: "payouts",
+  validateSearch: ({ sale }: Record<string, unknown>) => checked({ sale: whole(sale) }),
+  component: lazyPage(() => import("@/features/account/payouts/page")),
+});
+
 const security = createRoute({
   getParentRoute: () => own,
   path: "security",
@@ -158,7 +165,18 @@ const unsubscribe = createRoute({
 });
 
 export const accountRoutes = offered.addChildren([
-  own.addChildren([overview, workers, groups, notices, verify, security, access, data, fees]),
+  own.addChildren([
+    overview,
+    workers,
+    groups,
+    notices,
+    verify,
+    security,
+    access,
+    data,
+    fees,
+    payouts,
+  ]),
   shared.addChildren([sharedOverview, sharedWorkers, sharedGroups]),
   formerNotices,
   register,

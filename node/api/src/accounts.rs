@@ -18,9 +18,11 @@ mod incentives;
 pub(crate) mod invitee;
 mod keys;
 mod passkeys;
+mod payout_methods;
 mod profile;
 mod proof;
 mod reset;
+mod sales;
 pub(crate) mod sealing;
 mod securing;
 mod sessions;
@@ -38,6 +40,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::gateways::GatewayAccess;
 use crate::issuer::TokenIssuer;
 use crate::notices::Courier;
 use crate::problem::{self, Problem};
@@ -68,6 +71,8 @@ pub struct AccountParts {
     pub pool_name: Option<String>,
     /// Sends confirmations, tests and resets.
     pub courier: Arc<dyn Courier>,
+    /// Onboards miners at the payment providers.
+    pub gateways: Arc<dyn GatewayAccess>,
     /// The process's metrics.
     pub registry: Registry,
     /// Nice value of the thread that hashes passwords: 19 gives way to everything, 0 leaves it as it is.
@@ -176,6 +181,14 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(incentives::set_referrer))
         .routes(routes!(incentives::account_commissions))
         .routes(routes!(incentives::account_credits))
+        .routes(routes!(payout_methods::payout_methods))
+        .routes(routes!(
+            payout_methods::choose_payout_method,
+            payout_methods::remove_payout_method
+        ))
+        .routes(routes!(payout_methods::start_stripe_onboarding))
+        .routes(routes!(sales::account_sales))
+        .routes(routes!(sales::account_sale))
         .routes(routes!(securing::secure_account))
         .routes(routes!(reset::ask_reset_mail))
         .routes(routes!(reset::reset_password))

@@ -42,7 +42,7 @@ pub const EXPORT_FORMAT_WORK: u32 = 3;
 pub type Amounts = BTreeMap<String, String>;
 
 /// Accounts of which every unit is a miner's: an entry's changes of them are in its lines as well.
-pub fn miners_accounts() -> [&'static str; 5] {
+pub fn miners_accounts() -> [&'static str; 7] {
     MINERS_ACCOUNTS.map(account_name)
 }
 
@@ -301,6 +301,8 @@ fn export_miners(
                 (Account::InFlight, miner.in_flight_atomic),
                 (Account::Paid, miner.paid_atomic),
                 (Account::NetworkFees, miner.network_fees_atomic),
+                (Account::Selling, miner.selling_atomic),
+                (Account::Sold, miner.sold_atomic),
             ];
             let own = own.map(|(account, amount)| (account, i128::from(amount)));
             let own = own

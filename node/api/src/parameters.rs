@@ -17,7 +17,7 @@ use utoipa::openapi::{Object, Required};
 use crate::problem::Problem;
 use crate::typed::shorten;
 
-pub(crate) use kinds::{Address, Cursor, Kind, Rows, TEXT_LENGTH_MAX, text_like};
+pub(crate) use kinds::{Address, Cursor, Kind, Rows, TEXT_LENGTH_MAX, Year, text_like};
 
 /// What a request asks for beside its path.
 pub(crate) struct Asked<T = ()> {

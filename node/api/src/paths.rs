@@ -23,6 +23,10 @@ use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
 use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
+use crate::dto::gateway::{
+    DestinationConfirmation, GatewayRequest, GatewayStatus, SaleDecision, SaleRecord,
+    SaleResolution, SalesExport, SalesPage,
+};
 use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
 use crate::dto::journal::BlockProof;
@@ -276,6 +280,29 @@ paths! {
     PRICE: Get<At<PriceStatus>> = "/admin/v1/price";
     /// Sets, accepts or clears a price.
     CHANGE_PRICE: Post<PriceRequest, Changed> = "/admin/v1/price";
+
+    /// The state of the payment gateways, today's budget and the open sales.
+    GATEWAYS: Get<At<GatewayStatus>> = "/admin/v1/gateways";
+    /// Pauses a gateway.
+    PAUSE_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/pause";
+    /// Resumes it.
+    RESUME_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/resume";
+    /// Lets on-chain payouts resume before it is reconciled.
+    WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive";
+    /// Ends the waiting period of a miner's destination.
+    CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> = "/admin/v1/gateways/confirm-destination";
+    /// Sales, newest first (`address`, `before`, `limit`).
+    SALES: Get<At<SalesPage>> = "/admin/v1/sales";
+    /// One month's payments and reversals as CSV (`month`, `before`).
+    EXPORT_SALES: Get<At<SalesExport>> = "/admin/v1/sales/export";
+    /// Approves a sale.
+    APPROVE_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/approve";
+    /// Returns the coins of a sale that has not been sent.
+    REJECT_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/reject";
+    /// Records the outcome that an operator found at the provider.
+    RESOLVE_SALE: Post<SaleResolution, Changed> = "/admin/v1/sales/resolve";
+    /// Records a payment that a restored ledger lacks.
+    RECORD_SALE: Post<SaleRecord, Changed> = "/admin/v1/sales/record";
 
     /// Blocks that pay the pool and are not in its books.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray";

@@ -99,6 +99,10 @@ kinds! {
     STEP_UP_REQUIRED = FORBIDDEN "step_up_required": "Reauthentication required";
     /// The account, or this token or link of it, may not.
     FORBIDDEN = FORBIDDEN "forbidden": "Permission denied";
+    /// The payment provider is not configured on this node, or does not respond.
+    GATEWAY_UNAVAILABLE = SERVICE_UNAVAILABLE "gateway_unavailable": "Payment provider unavailable";
+    /// The account at the payment provider cannot receive payments yet.
+    ONBOARDING_INCOMPLETE = CONFLICT "onboarding_incomplete": "Onboarding not complete";
 }
 
 // What only operators meet.

@@ -102,6 +102,14 @@ impl Client {
         Self::on(Arc::new(SystemNetwork), roots)
     }
 
+    /// A client for plain HTTP, which works on a system without CA certificates.
+    ///
+    /// # Errors
+    /// When TLS cannot be set up.
+    pub fn without_authorities() -> Result<Self, ConfigError> {
+        Self::on(Arc::new(SystemNetwork), RootCertStore::empty())
+    }
+
     /// Sends a request with an absolute URI, wherever that leads, and reads at most 1 MiB.
     ///
     /// # Errors

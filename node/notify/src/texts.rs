@@ -3,6 +3,7 @@
 use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
 use raftpool_ledger::notices::{all_contacts, kind_name};
+use raftpool_ledger::sales::{provider_name, provider_title};
 use raftpool_ledger::text::shown;
 use raftpool_ledger::users::followed;
 use raftpool_ledger::view::{Notice, NoticeSettings, User};
@@ -84,6 +85,9 @@ impl Writer<'_> {
         let are_over = notice.more == 0 && notice.facts.iter().all(|fact| fact.is_resolved);
         let are_banned = notice.more == 0 && notice.facts.iter().all(is_ban);
         match notice.kind() {
+            NoticeKind::PayoutSent if count == 1 && notice.facts.iter().any(is_sale) => {
+                format!("{} paid", notice.facts[0].text)
+            }
             NoticeKind::PayoutSent => format!("{} paid", self.amount(notice.amount_atomic)),
             NoticeKind::PayoutHeld => "Payouts on hold".into(),
             NoticeKind::PayoutFailed => "Payout failed".into(),
@@ -122,6 +126,7 @@ impl Writer<'_> {
             ..
         } = fact;
         match fact.kind() {
+            _ if is_sale(fact) => self.sale(fact),
             NoticeKind::PayoutSent if text.is_empty() => {
                 format!("Paid {amount} to {address} on {at}.")
             }
@@ -176,6 +181,21 @@ impl Writer<'_> {
         }
     }
 
+    fn sale(&self, fact: &Fact) -> String {
+        let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
+        let (fiat, provider) = (&fact.text, provider_title(fact.provider()));
+        let at = self.zone.show(fact.time_ms);
+        match fact.kind() {
+            NoticeKind::PayoutSent => {
+                format!("Paid {fiat} through {provider} for {amount} of {address} on {at}.")
+            }
+            _ => format!(
+                "The payment of {fiat} through {provider} was not completed. {amount} was returned \
+                 to the balance of {address}."
+            ),
+        }
+    }
+
     fn amount(&self, atomic: u64) -> Amount {
         self.coin.params.currency.amount(atomic)
     }
@@ -209,6 +229,10 @@ impl Writer<'_> {
                 "The commission payout address was removed".into()
             }
             E::PayeeChanged => format!("The commission payout address was changed to {address}"),
+            E::DestinationChanged => format!("A new payment destination was set for {address}"),
+            E::DestinationRemoved => {
+                format!("The payment destination of {address} was replaced by on-chain payouts")
+            }
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {
@@ -241,6 +265,10 @@ impl Writer<'_> {
             .open(purpose, &self.user.id.to_be_bytes(), sealed)
             .ok()
     }
+}
+
+fn is_sale(fact: &Fact) -> bool {
+    fact.provider != 0
 }
 
 /// The text of a stopped worker's fact is the reason for its ban.
@@ -294,7 +322,7 @@ fn hashrate(per_second: u64) -> String {
 
 /// Amounts and ids are decimal text, which no reader of JSON rounds.
 fn for_programs(fact: &Fact) -> Value {
-    json!({
+    let mut fields = json!({
         "kind": kind_name(fact.kind()),
         "time_ms": fact.time_ms,
         "since_ms": (fact.since_ms != 0).then_some(fact.since_ms),
@@ -309,5 +337,11 @@ fn for_programs(fact: &Fact) -> Value {
         "expected": fact.expected,
         "is_resolved": fact.is_resolved,
         "ban_reason": is_ban(fact).then_some(&fact.text),
-    })
+    });
+    if is_sale(fact) {
+        fields["transaction"] = Value::Null;
+        fields["provider"] = provider_name(fact.provider()).into();
+        fields["fiat_amount"] = fact.text.as_str().into();
+    }
+    fields
 }

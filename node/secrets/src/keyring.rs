@@ -34,6 +34,8 @@ impl Purpose {
     pub const CLIENT: Self = Self("client");
     /// A mailbox, a phone number, or another target of notices.
     pub const CONTACT: Self = Self("contact");
+    /// The PayPal or Stripe account to which an address is paid.
+    pub const DESTINATION: Self = Self("destination");
     /// The network that somebody registered from.
     pub const NETWORK: Self = Self("network");
 }

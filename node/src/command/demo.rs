@@ -7,8 +7,10 @@ mod account;
 mod api;
 mod balancer;
 mod directory;
+mod gateway;
 mod incentives;
 mod mailbox;
+mod miners;
 mod monero;
 mod network;
 mod operator;
@@ -115,6 +117,9 @@ pub(crate) struct DemoRunArgs {
     /// Do not create the sample account, and start a new pool without incentives
     #[arg(long)]
     no_sample_data: bool,
+    /// Start a simulated PayPal, and offer it to miners unless --no-sample-data is given
+    #[arg(long)]
+    gateway: bool,
 }
 
 /// A coin of the demo. Every pool has XELIS.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool_devnet::{Devnet, DevnetConfig, Dialect, DifficultyRule, Listen};
+use raftpool_devnet::{DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, Listen};
 
 use crate::arguments::{AlgorithmName, dialect};
 use crate::process::{DevnetAddresses, write_addresses};
@@ -71,6 +71,9 @@ pub(crate) struct DevnetArgs {
     /// File containing the password for the wallet's RPC server; the default password is `pool`
     #[arg(long, value_name = "FILE")]
     wallet_password_file: Option<PathBuf>,
+    /// Text from which the wallet's key is derived; use another one for another address
+    #[arg(long, value_name = "TEXT", default_value = DEFAULT_WALLET_SEED)]
+    wallet_seed: String,
     /// Save the network state to this file, and resume from it
     #[arg(long, value_name = "FILE")]
     state_file: Option<PathBuf>,
@@ -135,6 +138,7 @@ fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {
         auto_mine_ahead_ms: args.foreign_clock_ahead_ms,
         wallet_username: args.wallet_username.clone(),
         wallet_password,
+        wallet_seed: args.wallet_seed.clone(),
         listen: Listen {
             host: args.host,
             daemon_port: args.daemon_port,

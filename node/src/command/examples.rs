@@ -118,6 +118,24 @@ pub(super) const PAYOUT_CANCEL: &str = r#"Examples:
   raftpool payout pause raftpool.toml --reason "wrong threshold"
   raftpool payout cancel raftpool.toml --reason "wrong threshold""#;
 
+pub(super) const GATEWAY_STATUS: &str = r"Examples:
+  # Show the open sales, then approve one
+  raftpool gateway status raftpool.toml
+  raftpool gateway approve raftpool.toml 42";
+
+pub(super) const GATEWAY_RESOLVE: &str = r#"Examples:
+  # The provider lists the payment as completed
+  raftpool gateway resolve raftpool.toml 42 --as paid \
+    --provider-id PAYMENT_ID --reason "listed as completed"
+
+  # The provider confirms that it made no payment
+  raftpool gateway resolve raftpool.toml 42 --as returned \
+    --reason "no payment was made""#;
+
+pub(super) const GATEWAY_EXPORT: &str = r"Examples:
+  # Print the sales of November 2026
+  raftpool gateway export raftpool.toml 2026-11";
+
 pub(super) const POOL_APPLY: &str = r#"Examples:
   # Preview the changes
   raftpool pool apply raftpool.toml --dry-run

@@ -104,6 +104,11 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/fiat.md"),
     ),
     (
+        "gateways",
+        "pay miners through PayPal or Stripe",
+        include_str!("../../../docs/gateways.md"),
+    ),
+    (
         "backups",
         "backups and recovery",
         include_str!("../../../docs/backups.md"),

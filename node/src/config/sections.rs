@@ -19,6 +19,7 @@ use super::cluster::{ClusterSection, StorageSection};
 use super::coins::{CoinConfig, CoinSections};
 use super::dns::DnsSection;
 use super::forms;
+use super::gateways::GatewaysSection;
 use super::health::HealthSection;
 use super::notices::NoticesSection;
 use super::price::PriceSection;
@@ -73,6 +74,10 @@ pub struct RawConfig {
     /// The price feed for fiat values. Use the same settings on every voter. Without this section,
     /// the node contacts no price source.
     pub price: Option<PriceSection>,
+    /// Credentials of the payment providers. Use the same settings on every voter. Buying coins from
+    /// miners may require a licence.
+    #[serde(default)]
+    pub gateways: GatewaysSection,
     /// The built-in name server for the pool's domain name. Without this section, it is disabled on
     /// this node.
     pub dns: Option<DnsSection>,
@@ -364,6 +369,7 @@ impl RawConfig {
         }
         self.check_accounts()?;
         self.notices.check()?;
+        self.gateways.check()?;
         if let Some(cluster) = &self.cluster {
             cluster.check()?;
         }

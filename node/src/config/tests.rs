@@ -5,6 +5,7 @@ mod accounts;
 mod aliases;
 mod coins;
 mod forms;
+mod gateways;
 mod location;
 mod monero;
 mod price;

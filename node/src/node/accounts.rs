@@ -14,6 +14,7 @@ use raftpool_api::{AccountParts, Accounts};
 use raftpool_notify::Ways;
 use raftpool_secrets::Keyring;
 
+use super::gateways::NodeGateways;
 use crate::config::RawConfig;
 use courier::NodeCourier;
 
@@ -46,6 +47,7 @@ impl NodeAccounts {
             site_url: config.site_url(),
             pool_name: config.public.pool_name.clone(),
             courier: Arc::new(NodeCourier::new(ways.clone(), &config.notices)),
+            gateways: Arc::new(NodeGateways::new(&config)),
             registry: registry.clone(),
             hashing_nice: section.hashing_nice.into(),
         };

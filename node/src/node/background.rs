@@ -1,5 +1,5 @@
 //! The tasks of a node that nobody calls: keeping time, watching its own health, polling the price,
-//! and sending notifications or handing leadership to a node that can.
+//! paying through gateways, and sending notifications or handing leadership to a node that can.
 
 use std::sync::Arc;
 
@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::accounts::{NodeAccounts, Notifier, handover};
 use super::cluster_admin::ClusterAdmin;
 use super::disk_watch::DiskWatch;
+use super::gateways;
 use super::health_watch::HealthWatch;
 use super::price::PriceFeed;
 use super::timekeeper::Timekeeper;
@@ -52,8 +53,9 @@ impl Background {
         let directory = config.raw.node.data_directory.clone();
         let archive = seen.archive.get().cloned();
         let coins = admin.coins.clone();
-        let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
+        gateways::start(&config.raw, &coins, keys.as_ref(), &mut tasks, &stop)?;
+        let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
         for coin in coins.iter() {
             let own = coin.config.as_ref();
             let Some(section) = own.and_then(|own| own.sections.price.clone()) else {

@@ -1,5 +1,6 @@
 //! The state of one coin on this node. Every supported coin has one, whether or not the pool mines it.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, ensure};
@@ -8,10 +9,11 @@ use prometheus::Registry;
 use raftpool_api::About;
 use raftpool_api::dto::panel::Gauges;
 use raftpool_coin::Addresses;
+use raftpool_gateway::Alarm;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, CoinParams};
-use raftpool_ledger::command::Settings;
+use raftpool_ledger::command::{Provider, Settings};
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
@@ -40,6 +42,8 @@ pub(super) struct NodeCoin {
     pub(super) gauges: Mutex<Gauges>,
     /// Why the price feed has no current price.
     pub(super) price_fault: Mutex<Option<String>>,
+    /// What about the payment gateways needs an operator; empty unless this node leads.
+    pub(super) gateway_alarms: Mutex<BTreeMap<Provider, Vec<Alarm>>>,
     pub(super) share_interval: Mutex<RecentInterval>,
     public: PublicSection,
     /// Set once the network is certain: the ledger's takes precedence over the configured one.
@@ -108,6 +112,7 @@ impl NodeCoin {
             serving: Slot::default(),
             gauges: Mutex::default(),
             price_fault: Mutex::default(),
+            gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),
             public,
             addresses: OnceLock::new(),

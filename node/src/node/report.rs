@@ -154,6 +154,9 @@ impl Reporter {
         if let Some(detail) = coin.price_fault.lock().as_deref() {
             vitals.faults.push(fault(PRICE_FAULT, detail));
         }
+        for alarm in coin.gateway_alarms.lock().values().flatten() {
+            vitals.faults.push(fault(alarm.kind.name(), &alarm.detail));
+        }
         // A coin that fails before it is in the ledger has no status of its own.
         if coin.id.is_default() {
             let pending = self.coins.iter().filter(|coin| !coin.is_added());

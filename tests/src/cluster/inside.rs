@@ -69,6 +69,10 @@ impl Member {
         }
         let is_current = || async { Ok(Some(node.linearize().await?)) };
         wait::until("the stand-in has caught up", DEADLINE, is_current).await?;
+        if is_anew {
+            node.finalize(raftpool_ledger::COMMAND_VERSION, "test", "a new ledger")
+                .await?;
+        }
         let done = work(node.clone()).await;
         node.shutdown().await;
         drop(node);

@@ -19,7 +19,7 @@ use raftpool_ledger::command::{Command, Settings};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster};
+use raftpool_ledger::{Clock, Cluster, compose};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_storage::Storage;
 use raftpool_tests::history::{History, NEW_YEAR, address};
@@ -34,6 +34,8 @@ pub async fn due_state() -> Result<MemoryState> {
         history_days: 100,
         ..sample_settings()
     };
+    let finalize = raftpool_ledger::testing::finalize_version(cluster.leadership().term);
+    cluster.propose(compose("test", 0, finalize)).await?;
     let mut history = History::begin(cluster.clone(), settings, NEW_YEAR, (MINERS, 2)).await?;
     history.pass(133).await?;
     Ok(cluster.state())

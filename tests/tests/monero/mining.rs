@@ -88,7 +88,8 @@ async fn wait_for_job(world: &World, difficulty: u64) -> Result<u64> {
     let what = format!("node 1 has a job for height {height} at difficulty {difficulty}");
     let is_current = |pool: &Value| {
         let template = &pool["node"]["template"];
-        template["height"] == height && template["network_difficulty"] == difficulty.to_string()
+        template["height"] == height
+            && template["network_difficulty"] == difficulty.to_string().as_str()
     };
     world.until(&what, "/api/v1/pool", is_current).await?;
     Ok(height)

@@ -14,8 +14,6 @@ use tempfile::TempDir;
 
 pub const COIN: &str = "monero";
 pub const SHARE_DIFFICULTY: u64 = 4;
-/// A ring needs 16 unlocked outputs. These unlock before the pool's block does.
-const RING_BLOCKS: u64 = 20;
 
 pub struct World {
     pub pool: Arc<ClusterPool>,
@@ -54,7 +52,7 @@ impl World {
             let (wallet, payee, _) = tokio::try_join!(
                 RegtestWallet::start(&paths[1], &daemon),
                 RegtestWallet::start(&paths[2], &daemon),
-                daemon.generate(RING_BLOCKS, &others)
+                daemon.generate(regtest::BLOCKS_BEFORE_MINING, &others)
             )?;
             anyhow::Ok((daemon, wallet, payee))
         };

@@ -107,7 +107,7 @@ fn a_configuration_with_every_key_that_was_released_is_accepted() -> Result<()> 
 fn help_and_short_flags_are_understood_as_they_were() -> Result<()> {
     let help = tell(&["help", "cluster", "add"])?;
     ensure!(tell(&["cluster", "help", "add"])? == help);
-    ensure!(tell(&["cluster", "add", "-h"])?.contains(" cluster add <CONFIG>"));
+    ensure!(tell(&["cluster", "add", "-h"])?.contains(" cluster add [OPTIONS] <CONFIG>"));
     ensure!(tell(&["-V"])? == tell(&["--version"])?);
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml").display().to_string();

@@ -40,5 +40,5 @@ async fn both_command_lines_write_and_replay_the_same_export_until_there_are_inc
     pool.node.apply("incentives.referral_bps = 1000")?;
     fs::write(&file, export("--format=json")?)?;
     holds(&tell(&["ledger", "replay", &file])?, "every balance is")?;
-    holds(&released(&["replay", &file])?, "has format 2")
+    holds(&released(&["replay", &file])?, "has format 3")
 }

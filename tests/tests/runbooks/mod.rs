@@ -191,6 +191,7 @@ fn the_list_of_payout_states_has_every_alarm_and_names_tests_that_exist() -> Res
         "tests/tests/runbooks",
         "node/payout/src",
         "node/payout/src/tests",
+        "node/xelis/payout/src/tests",
     ] {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         for entry in std::fs::read_dir(root.join(directory))? {

@@ -113,6 +113,11 @@ pub(crate) fn is_of_pot(command: &MoveFunds) -> bool {
     [command.from(), command.to()].contains(&Account::Bonus)
 }
 
+/// Whether it moves coins that the pool has bought.
+pub(crate) fn is_of_purchases(command: &MoveFunds) -> bool {
+    command.from() == Account::Bought
+}
+
 /// Whether the move needs version 4 of the commands.
 pub(crate) fn is_correction(command: &MoveFunds) -> bool {
     command.allows_debt || is_correction_route(command.from(), command.to())
@@ -121,7 +126,8 @@ pub(crate) fn is_correction(command: &MoveFunds) -> bool {
 const ROUTES: &str = "unsupported route; funds can be moved from deposits to the reserve; from the \
     reserve to PPS and FPPS fees; from fees to the reserve, donations or a miner; from rounding to \
     the reserve or a miner; from donations to a miner; from deposits, fees or rounding to the \
-    bonus pool; and from the bonus pool to PPLNS fees or the reserve. Corrections can move funds \
+    bonus pool; from bought coins to a miner, fees or the reserve; and from the bonus pool to PPLNS \
+    fees or the reserve. Corrections can move funds \
     between a miner and any of these accounts, and from these accounts to deposits or reconciled";
 
 fn is_fee(account: Account) -> bool {
@@ -137,6 +143,7 @@ fn is_ordinary_route(from: Account, to: Account) -> bool {
     match (from, to) {
         (A::Deposits | A::Rounding, A::Reserve | A::Bonus) => true,
         (A::Bonus, to) => matches!(to, A::FeesPplns | A::Reserve),
+        (A::Bought, to) => is_fee(to) || matches!(to, A::Mature | A::Reserve),
         (A::Reserve, to) => matches!(to, A::FeesPps | A::FeesFpps),
         (A::Rounding | A::Donations, A::Mature) => true,
         (from, A::Reserve | A::Mature | A::Donations | A::Bonus) => is_fee(from),

@@ -12,12 +12,14 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 
 /// Accounts whose amount is the sum over miners.
-pub const MINERS_ACCOUNTS: [Account; 5] = [
+pub const MINERS_ACCOUNTS: [Account; 7] = [
     Account::Mature,
     Account::InFlight,
     Account::Paid,
     Account::NetworkFees,
     Account::Debt,
+    Account::Selling,
+    Account::Sold,
 ];
 
 /// Whether an account stands for what is outside of the pool; such amounts are never above zero,
@@ -30,6 +32,7 @@ pub(crate) fn is_outer(account: Account) -> bool {
             | Account::Deposits
             | Account::Reconciled
             | Account::Debt
+            | Account::Exchanged
     )
 }
 
@@ -82,6 +85,14 @@ pub struct Accounts {
     pub incentives_atomic: u128,
     /// The pot of the bonus.
     pub bonus_atomic: u128,
+    /// Sum of what miners have in open sales.
+    pub selling_atomic: u128,
+    /// Sum of what miners have sold to the pool.
+    pub sold_atomic: u128,
+    /// From outside: the coins for which the pool has paid in fiat.
+    pub exchanged_atomic: u128,
+    /// Coins that the pool has bought and not withdrawn.
+    pub bought_atomic: u128,
 }
 
 impl Accounts {
@@ -113,11 +124,15 @@ impl Accounts {
             network_fees_pool_atomic: amount(Account::NetworkFeesPool),
             incentives_atomic: amount(Account::Incentives),
             bonus_atomic: amount(Account::Bonus),
+            selling_atomic: amount(Account::Selling),
+            sold_atomic: amount(Account::Sold),
+            exchanged_atomic: amount(Account::Exchanged),
+            bought_atomic: amount(Account::Bought),
         }
     }
 
     /// Every account with its amount; those from outside are below zero, and the sum is zero.
-    pub fn by_account(&self) -> [(Account, i128); 22] {
+    pub fn by_account(&self) -> [(Account, i128); 26] {
         let held = |amount: u128| i128::try_from(amount).unwrap_or(i128::MAX);
         [
             (Account::Income, -held(self.income_atomic)),
@@ -145,6 +160,10 @@ impl Accounts {
             (Account::Incentives, held(self.incentives_atomic)),
             (Account::Bonus, held(self.bonus_atomic)),
             (Account::Debt, -held(self.debt_atomic)),
+            (Account::Selling, held(self.selling_atomic)),
+            (Account::Sold, held(self.sold_atomic)),
+            (Account::Exchanged, -held(self.exchanged_atomic)),
+            (Account::Bought, held(self.bought_atomic)),
         ]
     }
 
@@ -156,11 +175,12 @@ impl Accounts {
             + self.fees_fpps_atomic
     }
 
-    /// What the pool owes to miners: balances, what is in flight, what is not handed out yet, and
-    /// what is set aside for their rebates.
+    /// What the pool owes to miners: balances, what is in flight or in open sales, what is not handed
+    /// out yet, and what is set aside for their rebates.
     pub fn owed_atomic(&self) -> u128 {
         self.balances_atomic
             + self.in_flight_atomic
+            + self.selling_atomic
             + self.undistributed_atomic
             + self.incentives_atomic
     }
@@ -222,5 +242,9 @@ pub fn account_name(account: Account) -> &'static str {
         Account::NetworkFeesPool => "network_fees_pool",
         Account::Incentives => "incentives",
         Account::Bonus => "bonus",
+        Account::Selling => "selling",
+        Account::Sold => "sold",
+        Account::Exchanged => "exchanged",
+        Account::Bought => "bought",
     }
 }

@@ -93,17 +93,17 @@ macro_rules! columns {
 const ENTRIES: &[Column] = columns! {
     Unsigned: log_index kind_number; Text: kind; Unsigned: time_ms last_index last_time_ms;
     Text: author reason; Unsigned: block_number payout_id day;
-    Signed: income expected deposits reconciled debt mature in_flight paid network_fees immature
-        undistributed fees_pplns fees_solo fees_pps fees_fpps reserve rounding donations fee_budget
-        network_fees_pool incentives bonus;
+    Signed: income expected deposits reconciled debt exchanged mature in_flight paid network_fees
+        immature undistributed selling sold fees_pplns fees_solo fees_pps fees_fpps reserve rounding
+        donations fee_budget network_fees_pool incentives bonus bought;
 };
 const LINES: &[Column] = columns! {
     Unsigned: log_index kind_number miner_number; Text: miner; Unsigned: shares; Wide: score;
-    Unsigned: fee_atomic; Signed: mature in_flight paid network_fees debt;
+    Unsigned: fee_atomic; Signed: mature in_flight paid network_fees debt selling sold;
 };
 const STATEMENTS: &[Column] = columns! {
     Unsigned: miner_number log_index kind_number; Text: miner; Unsigned: shares; Wide: score;
-    Unsigned: fee_atomic; Signed: mature in_flight paid network_fees debt;
+    Unsigned: fee_atomic; Signed: mature in_flight paid network_fees debt selling sold;
 };
 const BLOCKS: &[Column] = columns! {
     Unsigned: block_number; Text: hash; Unsigned: height; Text: scheme miner;

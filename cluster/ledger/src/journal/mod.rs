@@ -60,6 +60,8 @@ fn change_own(open: &mut OpenMiner, account: Account, change: i64) -> Result<boo
         Account::InFlight => (&mut miner.in_flight_atomic, change),
         Account::Paid => (&mut miner.paid_atomic, change),
         Account::NetworkFees => (&mut miner.network_fees_atomic, change),
+        Account::Selling => (&mut miner.selling_atomic, change),
+        Account::Sold => (&mut miner.sold_atomic, change),
         // The account is below zero, and the record holds its magnitude.
         Account::Debt => (&mut miner.debt_atomic, -change),
         _ => return Ok(false),

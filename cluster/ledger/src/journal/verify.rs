@@ -271,6 +271,7 @@ fn check_miners(
         ];
         let own = own.into_iter().map(i128::from);
         let own = own.chain([-i128::from(miner.debt_atomic)]);
+        let own = own.chain([miner.selling_atomic, miner.sold_atomic].map(i128::from));
         let accounts = MINERS_ACCOUNTS.map(i32::from).into_iter();
         let found = of_miners.remove(&miner.number).unwrap_or_default();
         scan.check_equal(

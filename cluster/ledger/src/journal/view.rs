@@ -262,5 +262,8 @@ pub fn entry_kind_name(kind: EntryKind) -> &'static str {
         EntryKind::CreditOffset => "credit_offset",
         EntryKind::OpeningBalance => "opening_balance",
         EntryKind::FeesPaid => "fees_paid",
+        EntryKind::SaleReserved => "sale_reserved",
+        EntryKind::SalePaid => "sale_paid",
+        EntryKind::SaleReturned => "sale_returned",
     }
 }

@@ -100,6 +100,14 @@ records! {
     APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
     FEE_PAYMENTS [0x4b] PerCoin fee_payments() -> row::FeePayments, given;
 
+    /// Index of the addresses that have a destination, by `CoinId::field`.
+    DESTINATION_USER [0xa0] Global destination_user(coin: u64, address: &str) -> row::Reference;
+    SALES_HEAD [0xa1] PerCoin sales_head() -> row::SalesHead;
+    SALE [0xa2] PerCoin sale(id: u64) -> row::Sale;
+    SALE_KEY [0xa3] PerCoin sale_key(idempotency_key: &str) -> row::Reference;
+    MINER_SALE [0xa4] PerCoin miner_sale(address: &str, id: u64) -> row::Reference;
+    GATEWAY [0xa5] PerCoin gateway(provider: u64) -> row::Gateway, given;
+
     BANS_HEAD [0x50, 0] PerCoin bans_head() -> row::Bans;
     /// The ban of a worker.
     BAN [0x50, 1] PerCoin ban(address: &str, worker: &str) -> row::Ban;

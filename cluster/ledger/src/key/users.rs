@@ -10,7 +10,7 @@ pub(crate) fn users() -> Range<row::User> {
     USER.all()
 }
 
-pub(crate) fn user_indexes() -> [Range<Reference>; 7] {
+pub(crate) fn user_indexes() -> [Range<Reference>; 8] {
     [
         USER_NAME,
         CREDENTIAL,
@@ -19,6 +19,7 @@ pub(crate) fn user_indexes() -> [Range<Reference>; 7] {
         OPERATOR,
         PENDING_USER,
         USER_REVIEW,
+        DESTINATION_USER,
     ]
     .map(|index| index.all())
 }

@@ -100,6 +100,8 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
     let kept = u128::from(miner.balance_atomic)
         + u128::from(miner.in_flight_atomic)
         + u128::from(miner.paid_atomic)
+        + u128::from(miner.selling_atomic)
+        + u128::from(miner.sold_atomic)
         + u128::from(miner.network_fees_atomic);
     let earned = u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic);
     scan.check_equal("L7", || format!("earnings of {address}"), earned, kept);

@@ -22,6 +22,10 @@ pub struct Miner {
     pub paid_atomic: u64,
     /// Network fees borne on payouts, ever.
     pub network_fees_atomic: u64,
+    /// Part of a sale that is not closed.
+    pub selling_atomic: u64,
+    /// Sold to the pool for fiat, ever.
+    pub sold_atomic: u64,
     /// Credited from settled blocks, ever.
     pub earned_atomic: u64,
     /// Received beyond its earnings, and withheld from the next ones.
@@ -109,6 +113,8 @@ impl LedgerView<'_> {
             in_flight_atomic: miner.in_flight_atomic,
             paid_atomic: miner.paid_atomic,
             network_fees_atomic: miner.network_fees_atomic,
+            selling_atomic: miner.selling_atomic,
+            sold_atomic: miner.sold_atomic,
             earned_atomic: miner.earned_atomic,
             debt_atomic: miner.debt_atomic,
             prepaid_atomic: miner.prepaid_atomic,

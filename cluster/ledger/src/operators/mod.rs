@@ -17,14 +17,16 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
-use crate::command::{ByOperator, Command, CredentialKind, Role, SecondFactorRule, Settings};
+use crate::command::{
+    ByOperator, Command, CredentialKind, Role, SaleState, SecondFactorRule, Settings,
+};
 use crate::draft::Draft;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
 use crate::version::has_security;
-use crate::{Outcome, UserRejection, commands, key};
+use crate::{Outcome, UserRejection, commands, key, sales};
 
 /// Every role, the least first.
 pub const ROLES: [Role; 5] = [
@@ -66,6 +68,11 @@ pub fn role_needed(body: &Body) -> Option<Role> {
         | Body::ReverseMove(_)
         | Body::AdoptBlock(_) => Some(Role::Owner),
         Body::SettleBlock(block) if !block.reason.is_empty() => Some(Role::Owner),
+        Body::PauseGateway(pause) if pause.until_reconciled => None,
+        Body::PauseGateway(pause) if pause.paused => Some(Role::Support),
+        Body::ResolveSale(sale) if sale.from() == SaleState::Reserved => Some(Role::Cashier),
+        Body::PauseGateway(_) | Body::ApproveSale(_) => Some(Role::Cashier),
+        Body::ResolveSale(_) | Body::WaiveReconciliation(_) => Some(Role::Owner),
         Body::ChangeInvitation(_) => Some(Role::Owner),
         Body::ManageUser(command) => match command.action.as_ref()? {
             Action::Activate(_)
@@ -194,6 +201,12 @@ fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
         let limit = settings.payout_approval_above_atomic;
         limit.filter(|_| settings.payout_two_approvals)
     };
+    if let Body::ChangeSettings(change) = body
+        && let Some(wanted) = &change.settings
+        && sales::settings::weakens_two_approvals(present, wanted)
+    {
+        return true;
+    }
     let (Body::ChangeSettings(change), Some(before)) = (body, limit(present)) else {
         return false;
     };

@@ -40,6 +40,7 @@ pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<
         return Err(Rejection::PayoutsNotPaused.into());
     }
     let nonce = payout.nonce;
+    let has_inputs = !payout.inputs.is_empty();
     let end = End::Abandoned(row::Abandoned {
         author: books.author.to_owned(),
         reason: command.reason.clone(),
@@ -52,7 +53,9 @@ pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<
     books.put(key::abandoned(id), &row::Reference { number: id });
     if !command.keeps_nonce {
         books.change(key::payout_head(), |head| {
-            head.nonce_floor = add(nonce, 1, "nonce")?;
+            // With inputs, a later payout may have ended first.
+            let least = if has_inputs { head.nonce_floor } else { 0 };
+            head.nonce_floor = add(nonce, 1, "nonce")?.max(least);
             Ok(())
         })?;
     }

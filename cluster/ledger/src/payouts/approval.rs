@@ -18,7 +18,7 @@ use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::version::has_security;
-use crate::{Outcome, Rejection, UserRejection, key};
+use crate::{Outcome, Rejection, UserRejection, key, sales};
 
 /// Starts or prolongs the day in which payouts count together, when a command changes who is paid.
 /// Otherwise one operator could split a large payout into several that need no approval.
@@ -45,7 +45,7 @@ pub(crate) fn watch(books: &mut Draft<'_>, settings: &Settings, body: &Body) -> 
 }
 
 /// Whether a new payout of these debits may only be signed when approved. Counts it if not.
-pub(super) fn decide(
+pub(crate) fn decide(
     books: &mut Draft<'_>,
     settings: &Settings,
     debits: u64,
@@ -76,17 +76,58 @@ impl LedgerView<'_> {
     }
 }
 
-/// Takes an operator's approval off the open payouts that are not signed.
+/// Takes an operator's approval off the open payouts that are not signed, and off unsent sales.
 pub(crate) fn withdraw(books: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
     for mut payout in all_open(books)?.into_iter().filter(|it| it.variants == 0) {
-        payout.approval.take_if(|given| is_by(given, name));
-        let first = payout.first_approval.take_if(|it| is_by(it, name));
-        if first.is_some() {
-            payout.first_approval = payout.approval.take();
-        }
+        take_off((&mut payout.first_approval, &mut payout.approval), name);
         books.put(key::payout(payout.id), &payout);
     }
-    Ok(())
+    sales::reservation::withdraw_approvals(books, name)
+}
+
+/// The first of two approvals, and the one that lets a payout or sale proceed.
+pub(crate) type Places<'a> = (&'a mut Option<row::Approval>, &'a mut Option<row::Approval>);
+
+pub(crate) fn take_off((first, last): Places<'_>, name: &str) {
+    last.take_if(|given| is_by(given, name));
+    if first.take_if(|given| is_by(given, name)).is_some() {
+        *first = last.take();
+    }
+}
+
+/// Adds the author's approval; false if that changes nothing.
+pub(crate) fn give(
+    books: &Draft<'_>,
+    needs_two: bool,
+    (first, last): Places<'_>,
+    reason: &str,
+) -> Result<bool, Stop> {
+    if last.is_some() {
+        return Ok(false);
+    }
+    if first.as_ref().is_some_and(|it| is_by(it, books.author)) {
+        return match has_security(books)? {
+            true => Err(UserRejection::ApprovedBefore.into()),
+            false => Ok(false),
+        };
+    }
+    if needs_two
+        && let Some(operator) = books.view().user(books.author_id)?
+        && books.time_ms < operator.approves_from_ms
+    {
+        let until_ms = operator.approves_from_ms;
+        return Err(UserRejection::NewApprover { until_ms }.into());
+    }
+    let place = match needs_two && first.is_none() {
+        true => first,
+        false => last,
+    };
+    *place = Some(row::Approval {
+        author: books.author.to_owned(),
+        reason: reason.to_owned(),
+        approved_at_ms: books.time_ms,
+    });
+    Ok(true)
 }
 
 /// Refuses to sign what nobody has approved.
@@ -112,32 +153,10 @@ pub(crate) fn approve(books: &mut Draft<'_>, command: &ApprovePayout) -> Result<
         let problem = format!("payout {id} does not require approval");
         return Err(invalid("payout_id", problem).into());
     }
-    let first = payout.first_approval.as_ref();
-    if payout.approval.is_some() {
+    let places = (&mut payout.first_approval, &mut payout.approval);
+    if !give(books, payout.needs_two_approvals, places, &command.reason)? {
         return Ok(Outcome::Done);
     }
-    if first.is_some_and(|first| is_by(first, books.author)) {
-        return match has_security(books)? {
-            true => Err(UserRejection::ApprovedBefore.into()),
-            false => Ok(Outcome::Done),
-        };
-    }
-    if payout.needs_two_approvals
-        && let Some(operator) = books.view().user(books.author_id)?
-        && books.time_ms < operator.approves_from_ms
-    {
-        let until_ms = operator.approves_from_ms;
-        return Err(UserRejection::NewApprover { until_ms }.into());
-    }
-    let place = match payout.needs_two_approvals && first.is_none() {
-        true => &mut payout.first_approval,
-        false => &mut payout.approval,
-    };
-    *place = Some(row::Approval {
-        author: books.author.to_owned(),
-        reason: command.reason.clone(),
-        approved_at_ms: books.time_ms,
-    });
     books.put(key::payout(id), &payout);
     if payout.approval.is_some()
         && let Some(mut watch) = books.view().approval_watch(books.time_ms)?

@@ -33,7 +33,7 @@ pub(crate) use abandon::abandon;
 pub(crate) use approval::{approve, reject};
 pub(crate) use confirm::confirm;
 pub(crate) use open::check_term;
-pub(crate) use pause::pause;
+pub(crate) use pause::{pause, pause_for};
 pub(crate) use reconcile::reconcile;
 pub(crate) use release::release;
 pub(crate) use reservation::make_reservation;

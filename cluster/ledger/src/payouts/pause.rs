@@ -7,7 +7,7 @@ use crate::command::PausePayouts;
 use crate::draft::Draft;
 use crate::payouts::abandon;
 use crate::stop::Stop;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, key, sales};
 
 /// Pauses or resumes payouts. What the leader stops them for is kept when they run again: whoever
 /// resumes them has accepted it.
@@ -27,6 +27,7 @@ pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Out
         if must_reconcile(books)? {
             return Err(Rejection::PayoutsNotReconciled.into());
         }
+        sales::gateway::check_payouts_may_resume(books)?;
         books.delete(key::pause());
     }
     audit(
@@ -38,7 +39,7 @@ pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Out
 }
 
 /// Pauses payouts. A reconciliation that is wanted stays wanted.
-pub(super) fn pause_for(
+pub(crate) fn pause_for(
     books: &mut Draft<'_>,
     reason: String,
     until_reconciled: bool,

@@ -5,6 +5,7 @@
 
 mod money;
 mod people;
+mod sales;
 mod work;
 
 use std::ops::ControlFlow;
@@ -46,6 +47,7 @@ pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outc
 fn rewind_coin(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     archive::segments::check_rewind(books, now.0)?;
     money::rewind(books, now)?;
+    sales::rewind(books, now)?;
     work::rewind(books, now)?;
     people::rewind(books, now)?;
     rewrite(books, key::audits_below(u64::MAX), |audit| {

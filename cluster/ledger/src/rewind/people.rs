@@ -9,6 +9,7 @@ use crate::notices::outbox;
 use crate::owners::SESSION_TIME_MAX_MS;
 use crate::quota::DAY_MS;
 use crate::record::damaged;
+use crate::sales::destination::RETRY_AFTER_MS;
 use crate::stop::Stop;
 use crate::users::life::IDLE_WITHOUT_ADDRESS_MS;
 use crate::{key, users};
@@ -77,6 +78,9 @@ fn account(user: &mut row::User, now: Now) {
     }
     for address in &mut user.addresses {
         now.cap(&mut address.since_ms);
+        if let Some(destination) = &mut address.destination {
+            rewind_destination(destination, now);
+        }
     }
     let pending = user.addresses.iter_mut().flat_map(|it| &mut it.pending);
     let ends = pending.map(|it| &mut it.until_ms);
@@ -102,6 +106,14 @@ fn account(user: &mut row::User, now: Now) {
     user.review_at_ms = user.review_at_ms.min(now.0 + IDLE_WITHOUT_ADDRESS_MS);
     // A code of the next step is accepted already.
     user.totp_step = user.totp_step.min(now.0 / TOTP_STEP_MS + 1);
+}
+
+fn rewind_destination(destination: &mut row::Destination, now: Now) {
+    now.cap(&mut destination.set_at_ms);
+    destination.next_sale_ms = destination.next_sale_ms.min(now.0 + RETRY_AFTER_MS);
+    if let Some(pending) = &mut destination.pending {
+        cap_delay(&mut pending.until_ms, now);
+    }
 }
 
 fn cap_delay(end_ms: &mut u64, now: Now) {

@@ -73,11 +73,28 @@ impl LedgerView<'_> {
     }
 
     /// Who may be paid when the pool's threshold is `threshold_atomic`: miners whose balance
-    /// reaches it and a threshold of their own, without those that are held; largest balance
-    /// first.
+    /// reaches it and a threshold of their own, without those that are held or paid in fiat;
+    /// largest balance first.
     ///
     /// Miners without a balance are never among them.
     pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
+        let mut wanted = limit;
+        loop {
+            let candidates = self.above_threshold(threshold_atomic, wanted)?;
+            let (is_complete, mut payable) = (candidates.len() < wanted, Vec::new());
+            for candidate in candidates {
+                if payable.len() < limit && !self.is_paid_in_fiat(&candidate.0)? {
+                    payable.push(candidate);
+                }
+            }
+            if is_complete || payable.len() == limit {
+                return Ok(payable);
+            }
+            wanted = wanted.saturating_mul(2);
+        }
+    }
+
+    fn above_threshold(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         let mut payable = self.listed(key::balances_from(threshold_atomic), limit)?;
         let own = self.listed(key::own_balances_from(threshold_atomic), limit)?;
         if !own.is_empty() {

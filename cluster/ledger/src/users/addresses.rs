@@ -157,6 +157,7 @@ pub(crate) fn disown(
     if needs_no_place || mere_followers(books, miner)? < FOLLOWERS_MAX {
         let address = entry(books, &mut former, miner)?;
         (address.is_owned, address.pending) = (false, None);
+        address.destination = None;
     } else {
         remove(books, &mut former, miner)?;
     }

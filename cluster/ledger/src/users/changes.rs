@@ -14,6 +14,7 @@ use crate::draft::Draft;
 use crate::incentives::payees;
 use crate::notices::{contacts, rules};
 use crate::quota::{CHANGES, GUARDED_CHANGES};
+use crate::sales::destination;
 use crate::stop::Stop;
 use crate::version::has_security;
 use crate::{Outcome, UserRejection, groups, operators};
@@ -49,6 +50,14 @@ pub(crate) fn needs_version_6(command: &ByUser) -> bool {
         Some(Change::StepUp(proof)) => proof.source.is_some(),
         _ => false,
     }
+}
+
+/// Whether it concerns a payment destination.
+pub(crate) fn needs_version_11(command: &ByUser) -> bool {
+    matches!(
+        command.change,
+        Some(Change::SetDestination(_) | Change::RemoveDestination(_))
+    )
 }
 
 /// What a change needs.
@@ -90,6 +99,7 @@ fn admit(
         (None, Change::StepUp(_) | Change::EndCredential(_) | Change::EndOtherSessions(_)) => {
             (Need::Session, None)
         }
+        (None, Change::RemoveDestination(_)) => (Need::Session, None),
         (None, _) => (Need::Session, Some(CHANGES)),
     };
     if !is_session(credential) && (credential.is_read_only || need > Need::Token) {
@@ -133,6 +143,8 @@ fn carry_out(
         Change::UnfollowAddress(miner) => addresses::unfollow(books, user, miner)?,
         Change::OwnAddress(proof) => addresses::own(books, user, proof, bearer)?,
         Change::SetReferrer(set) => payees::set(books, user, set, bearer)?,
+        Change::SetDestination(set) => destination::set(books, user, set, bearer)?,
+        Change::RemoveDestination(miner) => destination::remove(books, user, miner)?,
         Change::MakeGroup(group) => groups::make(books, user, group)?,
         Change::ChangeGroup(group) => groups::change(books, user, group)?,
         Change::DeleteGroup(id) => groups::delete(books, user, *id)?,

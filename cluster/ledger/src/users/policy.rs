@@ -87,7 +87,7 @@ impl Subject {
                 let is_payee = [referrer.payee, referrer.next_payee].contains(miner);
                 return Ok(is_payee.then_some(Self::Payee));
             }
-            Change::SetReferrer(_) => Self::Payee,
+            Change::SetReferrer(_) | Change::SetDestination(_) => Self::Payee,
             Change::MakeCredential(_) => Self::Tokens,
             Change::DeleteUser(_) => Self::Deletion,
             _ => return Ok(None),

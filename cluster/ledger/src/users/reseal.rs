@@ -7,6 +7,7 @@ use crate::check::check_hash;
 use crate::command::{Reseal, Resealed};
 use crate::draft::Draft;
 use crate::notices::change_settings;
+use crate::sales::transition;
 use crate::stop::Stop;
 
 /// Most values of one command.
@@ -32,13 +33,16 @@ fn of_user(books: &mut Draft<'_>, value: &Resealed) -> Result<(), Stop> {
     let origins = user.credentials.iter_mut().map(|it| &mut it.sealed_origin);
     let former = user.former_factors.iter_mut().map(|it| &mut it.sealed_totp);
     let secrets = [&mut user.sealed_password, &mut user.sealed_totp];
-    for sealed in origins.chain(former).chain(secrets) {
+    let destinations = user.addresses.iter_mut().flat_map(|it| &mut it.destination);
+    let destinations = destinations.map(|it| &mut it.sealed);
+    for sealed in origins.chain(former).chain(secrets).chain(destinations) {
         if *sealed == value.before {
             sealed.clone_from(&value.after);
         }
     }
     super::securing::forget_expired(&mut user, books.time_ms);
     store::save(books, &user)?;
+    books.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
     // Removed contacts whose time is over still count for their key.
     change_settings(books, user.id, |_, _| Ok(()))
 }

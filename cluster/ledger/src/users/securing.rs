@@ -107,7 +107,7 @@ pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> 
     Ok(())
 }
 
-/// Removes the contacts, addresses and payee that are still pending, except those that one session has
+/// Removes the contacts, addresses, payee and destinations that are still pending, except those that one session has
 /// added. Returns whether there were any.
 pub(super) fn cancel_pending(
     books: &mut Draft<'_>,
@@ -124,6 +124,12 @@ pub(super) fn cancel_pending(
         has_any |= payees::cancel(draft, user.id, kept_session)?;
         Ok(())
     })?;
+    for address in &mut user.addresses {
+        has_any |= address
+            .destination
+            .take_if(|it| is_cancelled(it.pending))
+            .is_some();
+    }
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {

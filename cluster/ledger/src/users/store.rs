@@ -75,6 +75,9 @@ pub(super) fn index_keys(user: &User) -> Vec<Key<Reference>> {
     for address in &user.addresses {
         keys.push(key::follower(&address.miner, user.id));
         keys.extend(address.is_owned.then(|| key::owning_user(&address.miner)));
+        if address.destination.is_some() {
+            keys.push(key::destination_user(address.coin.into(), &address.miner));
+        }
     }
     keys.extend((user.role() != Role::None).then(|| key::operator(&user.name)));
     keys.extend((user.state() == UserState::Pending).then(|| key::pending_user(&user.name)));
@@ -84,7 +87,11 @@ pub(super) fn index_keys(user: &User) -> Vec<Key<Reference>> {
 pub(super) fn sealing_keys(user: &User) -> Vec<u32> {
     let sealed = [&user.sealed_password[..], &user.sealed_totp[..]];
     let former = user.former_factors.iter().map(|it| &it.sealed_totp[..]);
-    former.chain(sealed).filter_map(sealing_key).collect()
+    let destinations = user.addresses.iter().flat_map(|it| &it.destination);
+    let all = former
+        .chain(sealed)
+        .chain(destinations.map(|it| &it.sealed[..]));
+    all.filter_map(sealing_key).collect()
 }
 
 /// Id of the key that something is sealed with.

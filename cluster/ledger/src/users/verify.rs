@@ -3,8 +3,9 @@
 use raftpool_proto::ledger::UserTotals;
 
 use super::store::{index_keys, sealing_keys};
+use crate::reader::LedgerView;
 use crate::scan::Scan;
-use crate::{StateError, key, notices};
+use crate::{StateError, key, notices, sales};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let kept = scan.load(key::user_totals())?;
@@ -25,6 +26,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         sealed.extend(notices::sealing_keys(&settings));
         Ok(())
     })?;
+    sealed.extend(sales::verify::sealing_keys(&LedgerView::new(scan.state))?);
     for id in sealed {
         *found.sealing_keys.entry(id).or_default() += 1;
     }

@@ -5,7 +5,7 @@ pub const COMMAND_FORMAT: u32 = 1;
 
 /// The newest version of commands that this program knows: the largest one in the table of
 /// commands. A program announces it to the others.
-pub const COMMAND_VERSION: u32 = 10;
+pub const COMMAND_VERSION: u32 = 11;
 
 /// The version that brought the archive.
 pub const ARCHIVE_VERSION: u32 = 10;

@@ -67,6 +67,7 @@ pub fn story() -> Vec<Body> {
         history_forever: true,
         ..sample_settings()
     }));
+    story.extend(super::sales::story(&story));
     story
 }
 

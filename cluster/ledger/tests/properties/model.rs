@@ -1089,6 +1089,7 @@ impl Model {
             network_fees_pool_atomic: self.accounts.network_fees_pool.into(),
             incentives_atomic: self.incentives.set_aside().into(),
             bonus_atomic: self.incentives.pot.into(),
+            ..Accounts::default()
         };
         assert_eq!(accounts, model);
         let is_exhausted = view

@@ -8,6 +8,7 @@ mod import;
 mod incentives;
 mod pool_fees;
 mod rules;
+mod sales;
 mod show;
 
 use std::collections::BTreeMap;
@@ -219,10 +220,6 @@ impl World {
                 keeps_weights: words.number("kept", 0)? > 0,
                 is_manual: words.number("manual", 0)? > 0,
             }),
-            "reopen" => Body::ReopenBlock(ReopenBlock {
-                hash: hash(words.name(0)?),
-                reason: words.text("reason", "ordered-after-all").into(),
-            }),
             "ban" => Body::BanWorker(BanWorker {
                 miner: words.name(0)?.into(),
                 worker: words.text("worker", "w").into(),
@@ -236,8 +233,11 @@ impl World {
             }),
             "import" => import::command(words)?,
             "pay-fees" | "withdraw" => pool_fees::command(verb, words)?,
-            "reverse" | "adopt" => correction(verb, words)?,
+            "reverse" | "adopt" | "reopen" => correction(verb, words)?,
             "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, words)?,
+            "gateway" | "price" | "destination" | "sell" | "attempt" | "note" | "resolve" => {
+                self.sale_command(verb, words)?
+            }
             _ => self.payout_command(verb, words)?,
         })
     }
@@ -321,10 +321,14 @@ impl World {
     }
 }
 
-/// `reverse INDEX`, and `adopt HASH` with `weights=`, the number of a block.
+/// `reopen HASH`, `reverse INDEX`, and `adopt HASH` with `weights=`, the number of a block.
 fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
     let reason = words.text("reason", "mistake").into();
     Ok(match verb {
+        "reopen" => Body::ReopenBlock(ReopenBlock {
+            hash: hash(words.name(0)?),
+            reason: words.text("reason", "ordered-after-all").into(),
+        }),
         "reverse" => Body::ReverseMove(ReverseMove {
             index: number(words.name(0)?)?,
             reason,

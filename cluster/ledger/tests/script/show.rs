@@ -51,6 +51,7 @@ impl World {
             "journal" => journal(&view),
             "income" => super::pool_fees::income(&view),
             "reserve" => reserve(&view),
+            "sales" => super::sales::show(&view),
             "window" => window(&view),
             "blocks" => all_blocks(&view),
             "payouts" => payouts(&view),

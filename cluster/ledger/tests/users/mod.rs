@@ -15,4 +15,5 @@ mod outbox;
 mod price;
 mod random;
 mod rewind;
+pub mod sales;
 mod security;

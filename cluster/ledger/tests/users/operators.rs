@@ -59,6 +59,8 @@ fn table() -> Vec<(Body, Option<Role>)> {
             (body, cashier)
         }
         "withdraw_fees" => (body, owner),
+        "approve_sale" | "pause_gateway" => (body, cashier),
+        "resolve_sale" | "waive_reconciliation" => (body, owner),
         "set_branding" => (body, owner),
         "change_settings" | "move_funds" | "reverse_move" | "adopt_block" => (body, owner),
         "change_invitation" => (body, owner),
@@ -82,6 +84,11 @@ fn table() -> Vec<(Body, Option<Role>)> {
         (pause(|pause| pause.unexplained_nonce = 1), None),
         (pause(|pause| pause.executed_tx_hash = vec![1]), None),
         (Body::SettleBlock(confirmed), owner),
+        (pause_gateway(Provider::Stripe, true), support),
+        (
+            resolve_sale(1, SaleState::Reserved, SaleState::Returned),
+            cashier,
+        ),
         (manage_user(1, Action::Activate(true)), support),
         (manage_user(1, Action::Suspend(true)), support),
         (manage_user(1, Action::Unlock(true)), support),

@@ -97,7 +97,32 @@ impl<'a> Filler<'a> {
         for directory in &directories {
             files::sync(directory)?;
         }
+        self.keep_lost(&mut attached)?;
         Ok(attached)
+    }
+
+    /// Adds the previous backup's attachments that the node no longer has, because retention would
+    /// otherwise delete what may be their last copy. A file with a new extension is not lost.
+    fn keep_lost(&mut self, attached: &mut Vec<Attached>) -> Result<(), StoreError> {
+        let stem = |name: &str| Path::new(name).with_extension("");
+        let present: BTreeSet<PathBuf> = attached.iter().map(|it| stem(&it.file.name)).collect();
+        for (name, before) in std::mem::take(&mut self.attached_before) {
+            let Some(previous) = self.reusable.get(&before.file.blake3) else {
+                continue;
+            };
+            let is_lost = !present.contains(&stem(&name));
+            if !is_lost || self.checks.verify(previous, &before.file).is_err() {
+                continue;
+            }
+            let copy = self.target.join(&name);
+            files::create_directory(copy.parent().unwrap_or(self.target))?;
+            files::link_or_copy(previous, &copy)?;
+            for parent in Path::new(&name).ancestors().skip(1) {
+                files::sync(&self.target.join(parent))?;
+            }
+            attached.push(before);
+        }
+        Ok(())
     }
 
     fn attach(&mut self, source: &Source) -> Result<Attached, StoreError> {

@@ -3,9 +3,9 @@
 // Permissions are a list, as wallets read them (xelis_wallet/src/api/xswd/types.rs); XELIS's
 // documentation shows an object, which they refuse.
 
+import { poolName } from "@/lib/title";
 import { setup } from "./messages/setup";
 import { checkSignature } from "./signature";
-import { poolName } from "@/lib/title";
 
 /** The protocol has no other port, and the page's content security policy names this one. */
 const XSWD_URL = "ws://127.0.0.1:44325/xswd";

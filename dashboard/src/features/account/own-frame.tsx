@@ -4,6 +4,7 @@ import { LogOut } from "lucide-react";
 import { use, useState } from "react";
 import { accountQuery, noteLoggedOut } from "@/api/account";
 import { accountIncentivesQuery } from "@/api/account-incentives";
+import { useHasSales } from "@/api/account-sales";
 import { useAction } from "@/api/action";
 import { door } from "@/api/door";
 import { useHasIncentives } from "@/api/incentives";
@@ -83,6 +84,11 @@ function useTabs() {
   const isOn = useHasIncentives();
   const { data } = useQuery({ ...accountIncentivesQuery, enabled: !isOn });
   const hasPast = data?.referrer || data?.addresses.some(({ referral }) => referral.binding);
-  // Last, so that no other tab moves when it appears.
-  return isOn || hasPast ? [...TABS, ["/account/fees", words.tabs.fees] as const] : TABS;
+  const hasSales = useHasSales();
+  // Last, so that no other tab moves when they appear.
+  return [
+    ...TABS,
+    ...(hasSales ? [["/account/payouts", words.tabs.payouts] as const] : []),
+    ...(isOn || hasPast ? [["/account/fees", words.tabs.fees] as const] : []),
+  ];
 }

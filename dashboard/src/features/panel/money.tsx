@@ -18,9 +18,18 @@ import { Income } from "./income";
 import { Fact } from "./parts";
 import { Strays } from "./strays";
 
-const OF_MINERS = ["mature", "in_flight", "undistributed", "immature", "paid", "network_fees"];
+const OF_MINERS = [
+  "mature",
+  "in_flight",
+  "undistributed",
+  "immature",
+  "paid",
+  "network_fees",
+  "selling",
+  "sold",
+];
 /** The books have them below zero, so that the sum of all is zero. */
-const SOURCES = ["income", "expected", "deposits", "reconciled", "debt"];
+const SOURCES = ["income", "expected", "deposits", "reconciled", "debt", "exchanged"];
 const TONES = { safe: "good", low: "warn", exhausted: "bad", stopped: "bad" } as const;
 
 function groupOf(account: string): string {

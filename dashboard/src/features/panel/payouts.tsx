@@ -1,5 +1,6 @@
 // The open payouts and what operators decide about each, and the earlier ones.
 
+import { lazy, Suspense } from "react";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
 import { columns, payouts as words } from "@/lib/messages/panel";
@@ -13,6 +14,8 @@ import { Amount, Code, Fact } from "./parts";
 import { Payees, PayoutState } from "./payees";
 import { NextPayout } from "./simulation";
 import { List } from "./table";
+
+const Gateways = lazy(async () => ({ default: (await import("./gateways")).Gateways }));
 
 type Status = Read<"/status">;
 
@@ -33,6 +36,9 @@ export function Payouts() {
       <NextPayout />
       <Holds />
       <History />
+      <Suspense>
+        <Gateways />
+      </Suspense>
     </>
   );
 }

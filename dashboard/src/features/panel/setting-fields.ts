@@ -26,12 +26,24 @@ export function choicesOf({ input }: Field): Record<string, string> | undefined 
   return "of" in input && input.kind !== "number" ? Object.fromEntries(input.of) : undefined;
 }
 
+/** A dot in a key separates a table from its field. */
+function valueAt(settings: PoolSettings, key: string): unknown {
+  const [name = key, inner] = key.split(".");
+  const value = settings[name];
+  return inner ? (value as PoolSettings | undefined)?.[inner] : value;
+}
+
+function store(settings: PoolSettings, key: string, value: unknown): void {
+  const [name = key, inner] = key.split(".");
+  settings[name] = inner ? { ...(settings[name] as PoolSettings), [inner]: value } : value;
+}
+
 export function textOf({ key, input }: Field, settings: PoolSettings): string {
   if (input.kind === "recipients") {
     const shares = Object.entries((settings[key] ?? {}) as Record<string, number>).sort();
     return JSON.stringify(shares.map(([address, bps]) => [address, unscaled(BigInt(bps), 2)]));
   }
-  const text = String(settings[key] ?? "");
+  const text = String(valueAt(settings, key) ?? "");
   if (text === "") return text;
   if (input.kind === "number") return unscaled(BigInt(text), input.of);
   if (input.kind === "hashrate") return unscaled(BigInt(text), 3);
@@ -46,6 +58,7 @@ function read({ input }: Field, text: string): unknown {
   if (input.kind === "hashrate") return hashrateOf(text);
   if (input.kind === "address") return addressOf(text);
   if (input.kind === "recipients") return sharesOf(recipientRows(text));
+  if (input.kind === "text") return trimmed(text);
   if (input.kind === "some_of") return text.split(",").filter(Boolean);
   return input.kind === "switch" ? text === "true" : text;
 }
@@ -75,7 +88,7 @@ export function edited(fields: Field[], before: PoolSettings, typed: Typed) {
   for (const field of fields) {
     const text = typed[field.key];
     try {
-      if (text !== undefined) after[field.key] = read(field, text);
+      if (text !== undefined) store(after, field.key, read(field, text));
     } catch (error) {
       errors[field.key] = (error as Error).message;
     }

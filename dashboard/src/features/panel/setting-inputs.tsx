@@ -65,7 +65,7 @@ function Input({
         label={label}
         hint={[durationText(field, text), hint].filter(Boolean).join(". ")}
         error={error}
-        inputMode={["address", "hashrate"].includes(field.input.kind) ? "text" : "decimal"}
+        inputMode={["address", "hashrate", "text"].includes(field.input.kind) ? "text" : "decimal"}
         autoCapitalize="none"
         spellCheck={false}
         value={text}
@@ -100,6 +100,7 @@ function Input({
           {title}
         </label>
       ))}
+      {hint && <p className="w-full text-sm text-muted">{hint}</p>}
     </fieldset>
   );
 }

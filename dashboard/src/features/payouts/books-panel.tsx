@@ -29,10 +29,16 @@ function Books({ accounts }: { accounts: Accounts }) {
     [books.incentives, amount("incentives_atomic")],
     [books.bonus, amount("bonus_atomic")],
   ];
+  // Sold coins stay in the wallet, where they count as bought until the operator moves them.
+  const sales: [string, bigint][] = [
+    [books.selling, amount("selling_atomic")],
+    [books.bought, amount("bought_atomic")],
+  ];
   const rows: [string, bigint][] = [
     [books.paid, amount("paid_atomic")],
     [books.balances, amount("balances_atomic")],
     [books.in_flight, amount("in_flight_atomic")],
+    ...sales.filter(([, part]) => part !== 0n),
     [books.undistributed, amount("undistributed_atomic")],
     [books.networkFees, amount("network_fees_atomic", "network_fees_pool_atomic")],
     [books.fees, amount("pool_fees_atomic")],

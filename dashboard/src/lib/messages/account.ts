@@ -14,6 +14,7 @@ export const frame = {
     access: "Tokens and links",
     data: "Your data",
     fees: "Fees and referrals",
+    payouts: "Payout method",
   },
   logOut: "Log out",
   closed: {
@@ -126,6 +127,7 @@ export const security = {
       contact_removed: "Channel removed",
       factors_changed: "Changed",
       payee_changed: "New commission address",
+      payout_method_changed: "New payout method",
     },
   },
   secure: {

@@ -284,6 +284,10 @@ export const money = {
   accounts: {
     mature: "Miner balances",
     in_flight: "In flight",
+    selling: "In open sales",
+    sold: "Sold to the pool",
+    bought: "Bought from miners",
+    exchanged: "Paid for in fiat",
     undistributed: "Awaiting distribution",
     immature: "Maturing blocks",
     paid: "Paid",
@@ -477,6 +481,7 @@ export const audit = {
     price_set: "Manual price set",
     price_accepted: "Held price accepted",
     price_cleared: "Manual price cleared",
+    gateway_changed: "Gateway or sale changed",
     balances_imported: "Balances imported",
     import_undone: "Import undone",
     account_created: "Account created",

@@ -27,6 +27,8 @@ export const payouts = {
       "All funds that the pool has ever received are accounted for in exactly one of these categories.",
     balances: "Miner balances",
     in_flight: "Payouts in progress",
+    selling: "Sales in progress",
+    bought: "Bought from miners",
     undistributed: "Settled, awaiting distribution",
     paid: "Paid to miners",
     networkFees: "Network fees",

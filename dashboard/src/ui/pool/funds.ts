@@ -7,10 +7,20 @@ import { funds as words } from "@/lib/messages/funds";
 import type { StatValue } from "../stat";
 
 type Field = "balance_atomic" | "immature_atomic" | "in_flight_atomic" | "paid_atomic";
+type Funds = Pick<Miner, Field> & Partial<Pick<Miner, "selling_atomic" | "sold_atomic">>;
+
+/** A sale is a payout in another currency. */
+function amountOf(funds: Funds, field: Field): bigint {
+  const sales: Partial<Record<Field, string | undefined>> = {
+    in_flight_atomic: funds.selling_atomic,
+    paid_atomic: funds.sold_atomic,
+  };
+  return BigInt(funds[field]) + BigInt(sales[field] ?? 0);
+}
 
 /** The funds of one or more addresses. `pending` is what open payouts hold, or empty if nothing. */
-export function fundsOf(miners: readonly Pick<Miner, Field>[] | undefined) {
-  const sum = (field: Field) => miners?.reduce((all, one) => all + BigInt(one[field]), 0n);
+export function fundsOf(miners: readonly Funds[] | undefined) {
+  const sum = (field: Field) => miners?.reduce((all, one) => all + amountOf(one, field), 0n);
   const stat = (label: string, field: Field, note = ""): StatValue => ({
     label,
     value: miners && formatAmount(sum(field), { digits: 4 }),

@@ -16,7 +16,8 @@ use raftpool_secrets::{Purpose, password};
 use super::keys::text_of;
 use super::sessions::{NewSession, logged_out};
 use super::{
-    Caller, Entrance, Visit, addresses, incentives, name_of, random_id, reset, securing, short_id,
+    Caller, Entrance, Visit, addresses, incentives, name_of, random_id, reset, sales, securing,
+    short_id,
 };
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
@@ -240,6 +241,7 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
                 name: coin.name,
                 addresses: addresses_of(&caller.record, id),
                 incentives: view.in_coin(id, |view| incentives::exported(view, caller))?,
+                gateways: view.in_coin(id, |view| sales::exported(view, caller))?,
             });
         }
     }
@@ -249,6 +251,7 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
         groups: groups::exported(view, &caller.record)?,
         notices: notices::exported(view, &caller.record)?,
         incentives: incentives::exported(view, caller)?,
+        gateways: sales::exported(view, caller)?,
         other_coins,
     })
 }

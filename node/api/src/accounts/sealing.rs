@@ -131,6 +131,15 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateErro
     for credential in &user.credentials {
         add(Purpose::CLIENT, &credential.sealed_origin, None);
     }
+    for destination in user.addresses.iter().flat_map(|it| &it.destination) {
+        add(Purpose::DESTINATION, &destination.sealed, None);
+    }
+    for coin in view.coins()? {
+        let sales = view.in_coin(coin.params.id, |view| view.open_sales())?;
+        for sale in sales.iter().filter(|sale| sale.user_id == user.id) {
+            add(Purpose::DESTINATION, &sale.sealed_destination, None);
+        }
+    }
     for contact in all_contacts(&view.notice_settings(user.id)?) {
         add(
             Purpose::CONTACT,

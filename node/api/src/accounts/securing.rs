@@ -54,11 +54,10 @@ pub(super) fn pending(
     };
     let until_ms = |pending| pending_until_ms(pending, now_ms).unwrap_or(0);
     for address in &user.addresses {
-        add(
-            PendingKind::WalletAdded,
-            Some(address.miner.clone()),
-            until_ms(address.pending),
-        );
+        let miner = || Some(address.miner.clone());
+        let method = address.destination.as_ref().and_then(|it| it.pending);
+        add(PendingKind::WalletAdded, miner(), until_ms(address.pending));
+        add(PendingKind::PayoutMethodChanged, miner(), until_ms(method));
     }
     for former in &user.former_addresses {
         add(

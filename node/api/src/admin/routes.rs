@@ -86,6 +86,8 @@ pub(crate) fn resources() -> Router<Admin> {
         .merge(tokens::router())
         .merge(payouts::router())
         .merge(price::router())
+        .merge(super::gateways::router())
+        .merge(super::sales::router())
         .merge(reconcile::router())
         .merge(backups::router())
         .merge(super::verify::router())

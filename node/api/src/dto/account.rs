@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use super::incentive::ExportedIncentives;
 use super::miner::MinerDetail;
+use super::sale::ExportedSales;
 
 /// Availability and capabilities of the account service.
 #[derive(Debug, Serialize, ToSchema)]
@@ -216,6 +217,8 @@ pub enum PendingKind {
     FactorsChanged,
     /// The address is to get the commissions.
     PayeeChanged,
+    /// The address is to be paid through a payment gateway.
+    PayoutMethodChanged,
 }
 
 /// A passkey.
@@ -457,6 +460,8 @@ pub struct AccountExport {
     pub notices: serde_json::Value,
     /// Tier status, referrals, referral code and commissions in the default coin.
     pub incentives: ExportedIncentives,
+    /// Payout methods and sales in the default coin.
+    pub gateways: ExportedSales,
     /// Addresses and incentives in each of the pool's other coins.
     pub other_coins: Vec<ExportedCoin>,
 }
@@ -470,4 +475,6 @@ pub struct ExportedCoin {
     pub addresses: Vec<AccountAddress>,
     /// Tier status, referrals and commissions in this coin.
     pub incentives: ExportedIncentives,
+    /// Payout methods and sales in this coin.
+    pub gateways: ExportedSales,
 }

@@ -104,6 +104,7 @@ impl Incident {
             | Change::MoveReversed { .. }
             | Change::TimeRewound { .. }
             | Change::PriceSet(_)
+            | Change::Gateway { .. }
             | Change::BlockAdopted { .. }
             | Change::BlockDiscarded { .. }
             | Change::PayoutsReconciled { is_complete: false }

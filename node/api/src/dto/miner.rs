@@ -23,6 +23,12 @@ pub struct Miner {
     pub in_flight_atomic: Decimal,
     /// Total amount paid to the address.
     pub paid_atomic: Decimal,
+    /// Amount in a sale to the pool that is not final yet.
+    #[serde(default)]
+    pub selling_atomic: Decimal,
+    /// Total amount sold to the pool.
+    #[serde(default)]
+    pub sold_atomic: Decimal,
     /// Total network fees that the miner has paid on payouts.
     pub network_fees_atomic: Decimal,
     /// Amount received in excess of earnings, following a correction. It is withheld from future
@@ -111,6 +117,8 @@ impl Miner {
             balance_atomic: miner.balance_atomic.into(),
             in_flight_atomic: miner.in_flight_atomic.into(),
             paid_atomic: miner.paid_atomic.into(),
+            selling_atomic: miner.selling_atomic.into(),
+            sold_atomic: miner.sold_atomic.into(),
             network_fees_atomic: miner.network_fees_atomic.into(),
             debt_atomic: miner.debt_atomic.into(),
             earned_atomic: miner.earned_atomic.into(),

@@ -2,10 +2,12 @@
 //! gives.
 
 use raftpool_ledger::command::{
-    BonusPeriod, NetworkFeePayer, Registration, Role as OperatorRole, Scheme, SecondFactorRule,
+    BonusPeriod, NetworkFeePayer, Provider, Registration, Role as OperatorRole, SaleState, Scheme,
+    SecondFactorRule,
 };
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::reserve::ReserveLevel;
+use raftpool_ledger::sales::{PROVIDERS, provider_name, state_name};
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::SCHEMES;
 use raftpool_ledger::view::{BlockStatus, EntryKind, PayoutStatus, entry_kind_name, scheme_name};
@@ -108,6 +110,7 @@ words! {
         BalancesImported = "balances_imported",
         ImportUndone = "import_undone",
         TimeRewound = "time_rewound",
+        GatewayChanged = "gateway_changed",
         PriceSet = "price_set",
         PriceAccepted = "price_accepted",
         PriceCleared = "price_cleared",
@@ -262,6 +265,19 @@ words_of_the_ledger! {
         second_factor_rule_name;
     /// Bonus period, in UTC: a week from Monday to Sunday, or a calendar month.
     BonusPeriodName of BonusPeriod: [BonusPeriod::Week, BonusPeriod::Month].into_iter(), period_name;
+    /// A payment provider.
+    ProviderName of Provider: PROVIDERS.into_iter(), provider_name;
+    /// Status of a sale. An `unknown` sale waits for an operator; the coins of a `returned` or
+    /// `reversed` sale are back in the balance.
+    SaleStateName of SaleState: [
+        SaleState::Reserved,
+        SaleState::Sending,
+        SaleState::Sent,
+        SaleState::Unknown,
+        SaleState::Paid,
+        SaleState::Returned,
+        SaleState::Reversed,
+    ].into_iter(), state_name;
 }
 
 /// Status of a found block.
@@ -291,7 +307,7 @@ pub type WorkerStateName = Word<WorkerState>;
 /// Role of a node in the cluster.
 pub type RoleName = Word<Role>;
 
-const ENTRY_KINDS: [EntryKind; 19] = [
+const ENTRY_KINDS: [EntryKind; 22] = [
     EntryKind::BlockFound,
     EntryKind::BlockSettled,
     EntryKind::BlockDistributed,
@@ -311,6 +327,9 @@ const ENTRY_KINDS: [EntryKind; 19] = [
     EntryKind::CreditOffset,
     EntryKind::OpeningBalance,
     EntryKind::FeesPaid,
+    EntryKind::SaleReserved,
+    EntryKind::SalePaid,
+    EntryKind::SaleReturned,
 ];
 
 /// Name of whoever bears the network fee, as in the configuration.

@@ -2,6 +2,7 @@
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::incentives::Bonus;
+use raftpool_ledger::sales::Sale;
 use raftpool_ledger::view::{self, Audit};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -113,6 +114,12 @@ impl Numbered for view::Payout {
 impl Numbered for Bonus {
     fn number(&self) -> u64 {
         self.period.last_day
+    }
+}
+
+impl Numbered for Sale {
+    fn number(&self) -> u64 {
+        self.id
     }
 }
 

@@ -92,6 +92,9 @@ pub struct PoolSettings {
     /// Whether the pool offers rebates, referrals or a bonus. See `/api/v1/incentives`.
     #[serde(default)]
     pub has_incentives: bool,
+    /// Whether miners can be paid through a payment gateway.
+    #[serde(default)]
+    pub has_gateways: bool,
 }
 
 /// A reward scheme that the pool offers.
@@ -128,10 +131,10 @@ pub struct Totals {
     pub miners: u64,
 }
 
-/// Balances of the ledger accounts. The five external sources (`income_atomic`, `expected_atomic`,
-/// `deposits_atomic`, `reconciled_atomic` and `debt_atomic`) sum to the same amount as all other
-/// accounts. `pool_fees_by_scheme_atomic` and `liabilities_atomic` are derived values, not
-/// accounts.
+/// Balances of the ledger accounts. The external sources (`income_atomic`, `expected_atomic`,
+/// `deposits_atomic`, `reconciled_atomic`, `debt_atomic` and `exchanged_atomic`) sum to the same
+/// amount as all other accounts. `pool_fees_by_scheme_atomic` and `liabilities_atomic` are derived
+/// values, not accounts.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct Accounts {
     /// Total income from settled blocks.
@@ -171,13 +174,25 @@ pub struct Accounts {
     /// The bonus pool for the next bonus.
     #[serde(default)]
     pub bonus_atomic: Decimal,
+    /// Amount in sales that are not final yet.
+    #[serde(default)]
+    pub selling_atomic: Decimal,
+    /// Total that miners have sold to the pool through payment gateways.
+    #[serde(default)]
+    pub sold_atomic: Decimal,
+    /// Total that the pool has paid for in a fiat currency; the source of `bought_atomic`.
+    #[serde(default)]
+    pub exchanged_atomic: Decimal,
+    /// Coins that the pool has bought and not withdrawn.
+    #[serde(default)]
+    pub bought_atomic: Decimal,
     /// Rounding remainders.
     pub rounding_atomic: Decimal,
     /// Pool fees allocated to donations.
     pub donations_atomic: Decimal,
     /// Pool fees by scheme. PPS and FPPS fees remain in the reserve until they are withdrawn.
     pub pool_fees_by_scheme_atomic: BTreeMap<String, Decimal>,
-    /// Total owed to miners: the sum of `balances_atomic`, `in_flight_atomic` and
+    /// Total owed to miners: the sum of `balances_atomic`, `in_flight_atomic`, `selling_atomic` and
     /// `undistributed_atomic`.
     pub liabilities_atomic: Decimal,
 }
@@ -227,6 +242,10 @@ impl From<Settings> for PoolSettings {
         Self {
             schemes: schemes.collect(),
             has_incentives: settings.incentives.is_some(),
+            has_gateways: settings
+                .gateway
+                .as_ref()
+                .is_some_and(|it| !it.providers.is_empty()),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,
@@ -283,6 +302,10 @@ impl From<view::Accounts> for Accounts {
             fee_budget_atomic: accounts.fee_budget_atomic.into(),
             incentives_atomic: accounts.incentives_atomic.into(),
             bonus_atomic: accounts.bonus_atomic.into(),
+            selling_atomic: accounts.selling_atomic.into(),
+            sold_atomic: accounts.sold_atomic.into(),
+            exchanged_atomic: accounts.exchanged_atomic.into(),
+            bought_atomic: accounts.bought_atomic.into(),
             rounding_atomic: accounts.rounding_atomic.into(),
             donations_atomic: accounts.donations_atomic.into(),
             pool_fees_by_scheme_atomic: by_scheme

@@ -1,6 +1,7 @@
 //! The pool's settings as they travel between a node and its operators: by key, so that a program passes
 //! on those that only a newer one knows. `table` says which there are.
 
+mod gateway;
 pub mod incentives;
 mod table;
 mod values;

@@ -11,6 +11,9 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
 use utoipa::{PartialSchema, ToSchema};
 
+use super::settings::Choice;
+use crate::problem::{self, Problem};
+
 /// A closed set, each of which has a word in answers.
 pub trait Words: Copy + PartialEq + 'static {
     /// Name of the set in the document of the API.
@@ -41,6 +44,12 @@ impl<T: Words> Word<T> {
             Self::Known(known) => known.word(),
             Self::Unknown(word) => word,
         }
+    }
+
+    /// The value of a request's field, in any case of letters.
+    pub(crate) fn known(&self, field: &str) -> Result<T, Problem> {
+        let named = Choice::<T>::named(self.as_str()).map(|choice| choice.0);
+        named.map_err(|why| Problem::new(problem::BAD_BODY, format!("{field}: {why}")))
     }
 }
 

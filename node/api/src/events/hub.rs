@@ -369,7 +369,7 @@ impl Known {
             money: [
                 miner.balance_atomic,
                 miner.in_flight_atomic,
-                miner.paid_atomic,
+                miner.paid_atomic.saturating_add(miner.sold_atomic),
                 miner.earned_atomic,
             ],
             last_share_ms: miner.last_share_ms,

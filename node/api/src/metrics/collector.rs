@@ -174,13 +174,17 @@ impl Books {
             ("donations", self.accounts.donations_atomic),
             ("incentives", self.accounts.incentives_atomic),
             ("bonus", self.accounts.bonus_atomic),
+            ("selling", self.accounts.selling_atomic),
+            ("sold", self.accounts.sold_atomic),
+            ("exchanged", self.accounts.exchanged_atomic),
+            ("bought", self.accounts.bought_atomic),
             ("expected", self.accounts.expected_atomic),
             ("immature", self.accounts.immature_atomic),
         ];
         families.push(gauges(
             "raftpool_account_atomic",
             "Balance of each ledger account, in atomic units. The sum of income, deposits, \
-             reconciled and expected equals the sum of all other accounts.",
+             reconciled, exchanged and expected equals the sum of all other accounts.",
             accounts.map(|(name, amount)| ([("account", name)], amount as f64)),
         ));
     }

@@ -9,7 +9,7 @@ use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::HealthFinding;
 
 /// The alerts about one coin's daemons, wallet or funds.
-const COIN_ALERTS: [Alert; 15] = [
+const COIN_ALERTS: [Alert; 19] = [
     Alert::TemplateStale,
     Alert::DaemonUnhealthy,
     Alert::DaemonsApart,
@@ -25,6 +25,10 @@ const COIN_ALERTS: [Alert; 15] = [
     Alert::ReserveExhausted,
     Alert::CreditsOverdue,
     Alert::PriceUnavailable,
+    Alert::GatewayUnavailable,
+    Alert::GatewayPaused,
+    Alert::SaleUnresolved,
+    Alert::SaleApprovalWanted,
 ];
 
 /// Replaces the findings of a status with those of all coins, if there are several, and updates its

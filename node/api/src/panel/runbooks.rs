@@ -47,7 +47,7 @@ alerts! {
         CommandRejected;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
-        PriceUnavailable,
+        PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
         DiskFillingUp, ArchiveIncomplete, ArchiveStalled;
@@ -85,6 +85,10 @@ impl Alert {
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,
             "credits_overdue" => Self::CreditsOverdue,
+            "gateway_unavailable" => Self::GatewayUnavailable,
+            "gateway_paused" => Self::GatewayPaused,
+            "sale_unresolved" => Self::SaleUnresolved,
+            "sale_approval_wanted" => Self::SaleApprovalWanted,
             _ => Self::PayoutAlarm,
         })
     }

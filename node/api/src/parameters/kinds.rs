@@ -1,6 +1,6 @@
 //! What a parameter may be: how it is read, and what the document says of it.
 
-use std::ops::Deref;
+use std::ops::{Deref, RangeInclusive};
 
 use raftpool_ledger::command::Account;
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
@@ -31,6 +31,11 @@ pub(crate) type Rows = usize;
 
 /// Where a page begins.
 pub(crate) struct Cursor(String);
+
+/// A calendar year.
+pub(crate) struct Year(pub(crate) u64);
+
+const YEARS: RangeInclusive<u64> = 1970..=9998;
 
 /// An address as miners give it.
 pub(crate) struct Address(String);
@@ -89,6 +94,22 @@ impl Kind for u64 {
                 ),
             )),
         }
+    }
+}
+
+impl Kind for Year {
+    fn form() -> Object {
+        let (first, last) = YEARS.into_inner();
+        number().minimum(Some(first)).maximum(Some(last)).build()
+    }
+
+    fn read(name: &str, text: &str) -> Result<Self, Problem> {
+        let (year, (first, last)) = (u64::read(name, text)?, YEARS.into_inner());
+        if YEARS.contains(&year) {
+            return Ok(Self(year));
+        }
+        let problem = format!("invalid value {year}: expected a year from {first} to {last}");
+        Err(Problem::parameter(name, problem))
     }
 }
 

@@ -104,6 +104,11 @@ places! {
         /// Payout ID.
         id: u64::form(),
     }
+    /// One sale.
+    OfSale: String as u64 = sale {
+        /// Sale ID.
+        id: u64::form(),
+    }
     /// One bonus.
     OfBonus: String as u64 = day {
         /// Last day of the bonus period, in days since the Unix epoch.
@@ -156,6 +161,10 @@ fn hash(text: String) -> Result<[u8; 32], Problem> {
 
 fn payout(text: String) -> Result<u64, Problem> {
     number("payout ID", &text)
+}
+
+fn sale(text: String) -> Result<u64, Problem> {
+    number("sale ID", &text)
 }
 
 fn day(text: String) -> Result<u64, Problem> {

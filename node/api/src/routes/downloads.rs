@@ -20,7 +20,7 @@ use crate::app::App;
 use crate::dto::payout::MinerPayout;
 use crate::export::{ExportCoin, miners_accounts};
 use crate::parameters::places::{Named, OfMiner};
-use crate::parameters::{Asked, takes};
+use crate::parameters::{Asked, Year, takes};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::reading::At;
 use crate::spreadsheet::TableWriter;
@@ -166,9 +166,9 @@ pub(crate) async fn statement_csv(
 
 takes! {
     /// The period of a yearly statement.
-    Year {
+    OfYear {
         /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
-        year: Option<u64>,
+        year: Option<Year>,
     }
 }
 
@@ -180,7 +180,7 @@ takes! {
     get,
     path = "/api/v1/miners/{address}/yearly.csv",
     tag = "books",
-    params(OfMiner, Year),
+    params(OfMiner, OfYear),
     responses((
         status = 200,
         description = "Data as of the log index in the `x-raftpool-index` header",
@@ -191,13 +191,9 @@ takes! {
 pub(crate) async fn yearly_csv(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
-    asked: Asked<Year>,
+    asked: Asked<OfYear>,
 ) -> Result<Response, Problem> {
-    let Year { year } = asked.by;
-    if let Some(year) = year.filter(|year| !(1970..=9998).contains(year)) {
-        let problem = format!("invalid value {year}: expected a year from 1970 to 9998");
-        return Err(Problem::parameter("year", problem));
-    }
+    let year = asked.by.year.map(|Year(year)| year);
     let row = |((day, kind), total): ((u64, EntryKind), DayTotal)| {
         let date = date_of(day).map(|date| date.to_string());
         (

@@ -57,7 +57,7 @@ async fn begin() -> Result<(TestPool, Browser)> {
         id: MONERO,
         live: Arc::new(TestFacts::default()),
         control: Arc::new(TestControl::default()),
-        issuer: Arc::new(MoneroIssuer(TestIssuer::default())),
+        issuer: Arc::new(MoneroIssuer(TestIssuer::second())),
         about: About::default(),
         registry: Registry::new(),
     };

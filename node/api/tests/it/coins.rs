@@ -30,7 +30,7 @@ fn monero_parts() -> CoinParts {
         id: SAMPLE_COIN,
         live: Arc::new(TestFacts::default()),
         control: Arc::new(TestControl::default()),
-        issuer: Arc::new(TestIssuer::default()),
+        issuer: Arc::new(TestIssuer::second()),
         about: About::default(),
         registry: Registry::new(),
     }

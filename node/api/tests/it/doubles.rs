@@ -147,6 +147,13 @@ impl DrainControl for TestDrain {
 #[derive(Default)]
 pub struct TestIssuer(AtomicU64);
 
+impl TestIssuer {
+    /// One whose secrets differ from those of the default.
+    pub fn second() -> Self {
+        Self(AtomicU64::new(1 << 32))
+    }
+}
+
 impl TokenIssuer for TestIssuer {
     fn random(&self) -> [u8; 32] {
         let number = self.0.fetch_add(1, Ordering::Relaxed);

@@ -19,6 +19,7 @@ mod document;
 mod doubles;
 mod events;
 mod finance;
+mod gateways;
 mod groups;
 mod health;
 mod hostile;

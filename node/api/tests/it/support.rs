@@ -21,6 +21,7 @@ use serde_json::Value;
 
 use crate::doubles::TestFacts;
 pub use crate::doubles::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
+use crate::gateways::TestGateways;
 use crate::notices::TestCourier;
 
 pub const ALICE: &str = "xet:alice";
@@ -152,10 +153,7 @@ impl TestPool {
             keys: Some(keys()),
             // Separate issuers would generate the same secrets.
             issuer: first.issuer.clone(),
-            other_coin: Some(CoinParts {
-                issuer: first.issuer.clone(),
-                ..coin
-            }),
+            other_coin: Some(coin),
             ..Shared::default()
         };
         let pool = Self::start(shared, change, |cluster| cluster, axum::Router::new()).await?;
@@ -210,6 +208,7 @@ impl TestPool {
             site_url: Some("https://pool.example".into()),
             pool_name: about().pool_name,
             courier: courier.clone(),
+            gateways: Arc::new(TestGateways),
             registry: registry.clone(),
             // Other tests keep the processor busy.
             hashing_nice: 0,

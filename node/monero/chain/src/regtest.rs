@@ -24,6 +24,10 @@ use crate::{Address, COINBASE_LOCK_BLOCKS, ChainError, Network, hash::keccak};
 
 /// The number of blocks after which a transaction can be built: a ring needs 16 unlocked outputs.
 pub const BLOCKS_FOR_RINGS: u64 = COINBASE_LOCK_BLOCKS + 16;
+
+/// The number of blocks before a pool's first one, so that a transaction can be built at any later time.
+/// The wallet draws 75 different decoys, and never finishes on a chain that has barely more outputs.
+pub const BLOCKS_BEFORE_MINING: u64 = 40;
 /// The limit for each call and each wait.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);

@@ -106,6 +106,8 @@ impl PayoutDriver {
         };
         self.memory.suspicion.built(&payout.payees);
         self.alarms.clear(AlarmKind::BuildFailing);
+        // A cancelled payout leaves its alarm to the main lane.
+        self.alarms.scoped(0).clear(AlarmKind::BuildFailing);
         let (tx_hash, fee_atomic) = (hex::encode(built.tx_hash), built.fee_atomic);
         let reference_topoheight = built.reference_topoheight;
         // The wallet's history will not name the payees, so after a restore only the log can.

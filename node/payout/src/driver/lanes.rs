@@ -14,6 +14,7 @@ use super::build::Builds;
 use super::sent::SentLog;
 use super::snapshot::LedgerSnapshot;
 use super::standstill::Standstill;
+use crate::alarm::AlarmKind;
 use crate::chain::slots::NonceFacts;
 use crate::context::Context;
 use crate::sightings::Sightings;
@@ -117,9 +118,15 @@ impl PayoutDriver {
         let step = self.take_turn(term, Turn::Payout(id)).await;
         self.alarms = self.alarms.scoped(0);
         let lane = replace(&mut self.lane, main_lane);
-        if matches!(step, PayoutStep::Released { .. }) && lane.retry.is_some() {
+        if let PayoutStep::Released { reason, .. } = &step
+            && lane.retry.is_some()
+        {
             // Otherwise the same payout would be reserved and cancelled again at once.
             self.lane.retry.clone_from(&lane.retry);
+            // The lane's alarms end with it, but the next payout may fail in the same way.
+            let detail = format!("payout {id} was cancelled: {reason}");
+            self.alarms
+                .raise(AlarmKind::BuildFailing, detail, self.ctx.now_ms());
         }
         self.memory.lanes.insert(id, lane);
         step

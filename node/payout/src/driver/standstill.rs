@@ -46,13 +46,20 @@ impl Standstill {
     }
 
     /// Notes what a look has led to; returns for how long nothing has moved that should.
-    fn note(&mut self, outcome: &Result<PayoutStep, Obstacle>, open_id: u64) -> Option<Duration> {
+    fn note(
+        &mut self,
+        outcome: &Result<PayoutStep, Obstacle>,
+        open_id: u64,
+        is_any_open: bool,
+    ) -> Option<Duration> {
         let place = |step, stable_topoheight| Place {
             payout_id: open_id,
             step,
             stable_topoheight,
         };
         let place = match outcome {
+            // Without an open payout, there is no change that would unlock.
+            Err(Obstacle::FundsLocked) if !is_any_open => Some(Place::default()),
             Err(obstacle) if obstacle.is_rest() => None,
             Err(Obstacle::Pending(_) | Obstacle::Underpriced { .. }) => {
                 Some(place(Step::Pending, 0))
@@ -90,7 +97,8 @@ impl PayoutDriver {
             return;
         }
         let standstill = &mut self.lane.standstill;
-        let lasts = standstill.note(outcome, self.lane.open_id);
+        let is_any_open = !self.memory.lanes.is_empty();
+        let lasts = standstill.note(outcome, self.lane.open_id, is_any_open);
         if lasts.is_none_or(|lasts| lasts < self.ctx.config.standstill_max) {
             standstill.told = None;
             return self.alarms.clear(AlarmKind::Standstill);
@@ -111,7 +119,7 @@ fn explain(obstacle: &Obstacle) -> String {
     match obstacle {
         Obstacle::Pending(_) => format!(
             "{obstacle} for longer than usual: check that the daemons have peers and that the \
-             chain is advancing; no other payout can start until it executes"
+             chain is advancing"
         ),
         Obstacle::Underpriced { .. } => format!(
             "{obstacle}. It will execute when the base fee falls, or will be signed again with a \

@@ -47,6 +47,8 @@ pub(super) struct State {
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
+    /// The wallet reports a fee that exceeds its estimate by this amount.
+    pub(super) surcharge: u64,
 }
 
 impl State {
@@ -313,6 +315,7 @@ impl Wallet for Fake {
         _: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         let mut state = self.0.lock();
+        let surcharge = state.surcharge;
         let mut inputs = payout.inputs.clone();
         if state.ignores_binding {
             let mut others = Vec::from_iter(state.outputs(0).iter().map(|it| it.0));
@@ -330,7 +333,7 @@ impl Wallet for Fake {
             .map(|tx| SignedTransaction {
                 tx_hash: tx.hash,
                 bytes: tx.hash.to_vec(),
-                fee_atomic: tx.fee,
+                fee_atomic: tx.fee + surcharge,
                 reference_topoheight: 0,
                 inputs: tx.inputs,
                 coin_data: b"key".to_vec(),

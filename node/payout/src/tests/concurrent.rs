@@ -10,7 +10,7 @@ use raftpool_ledger::{Outcome, Rejection, version_needed};
 
 use super::chain::{STABILITY, id};
 use super::world::{REWARD, World};
-use crate::testing::queries;
+use crate::testing::{ControlLoop, queries};
 use crate::{AlarmKind, PayoutPoint, StepHook};
 
 #[tokio::test]
@@ -107,6 +107,23 @@ async fn a_transaction_with_other_inputs_is_never_stored() {
 }
 
 #[tokio::test]
+async fn the_alarm_about_a_failed_build_outlasts_the_cancelled_payout() {
+    let world = World::owing(1);
+    world.chain().surcharge = REWARD;
+    let mut leader = world.leader(None);
+    // The payout is reserved, cancelled and reserved again.
+    for _ in 0..3 {
+        leader.driver.step().await;
+    }
+    assert_eq!(world.open()[0].id, 2);
+    assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
+    world.chain().surcharge = 0;
+    world.run(&mut leader, 2 * STABILITY).await;
+    world.check_paid_once();
+    assert_eq!(leader.alarms(), []);
+}
+
+#[tokio::test]
 async fn locked_change_delays_payouts_without_an_alarm() {
     let world = World::owing(6);
     // One output holds everything.
@@ -120,6 +137,24 @@ async fn locked_change_delays_payouts_without_an_alarm() {
         assert!(world.open().len() <= 1);
         assert_eq!(leader.alarms(), []);
     }
+    world.check_paid_once();
+}
+
+#[tokio::test(start_paused = true)]
+async fn funds_that_stay_locked_without_an_open_payout_raise_an_alarm() {
+    let world = World::owing(1);
+    let outputs = vec![id(1), world.chain().receive(REWARD)];
+    let merged = world.chain().build(outputs, Vec::new()).unwrap();
+    world.chain().submit(merged.hash);
+    world.chain().mine(1);
+    let mut leader = world.leader(None);
+    leader.work().await;
+    assert_eq!(leader.alarms(), []);
+    tokio::time::advance(crate::PayoutConfig::default().standstill_max).await;
+    leader.work().await;
+    assert_eq!(leader.alarms(), [AlarmKind::Standstill]);
+    world.run(&mut leader, 3 * STABILITY).await;
+    assert_eq!(leader.alarms(), []);
     world.check_paid_once();
 }
 

@@ -69,6 +69,24 @@ async fn a_forcibly_abandoned_payout_and_its_successor_exclude_each_other() {
 }
 
 #[tokio::test]
+async fn a_payout_can_be_abandoned_after_a_later_one_was_confirmed() {
+    let world = World::owing(6);
+    let mut leader = world.leader(None);
+    leader.work().await;
+    let stuck = world.open().remove(0);
+    world.chain().censored = Some(stuck.payees[0].address.clone());
+    world.run(&mut leader, 2 * STABILITY).await;
+    assert_eq!(world.view(|view| view.totals()).payouts, 1);
+    world.pause(true);
+    world.done(Body::AbandonPayout(AbandonPayout {
+        payout_id: stuck.id,
+        reason: "test".into(),
+        keeps_nonce: false,
+    }));
+    assert!(world.view(|view| view.verify()).is_empty());
+}
+
+#[tokio::test]
 async fn a_foreign_spend_stops_payouts_until_it_is_written_off() {
     let world = World::owing(6);
     let mut leader = world.leader(None);

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tokio::sync::broadcast::Receiver;
 
 use super::mailbox::{Email, Mailbox};
-use super::pool::miner_addresses;
+use super::miners::miner_addresses;
 use crate::command::account::new_password;
 use crate::files::WholeFile;
 

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 
+use super::miners::MINERS;
 use super::network::NODES;
-use super::pool::MINERS;
 
 /// Says that the names below are the demo's here.
 const MARK: &str = ".raftpool-demo";
@@ -17,7 +17,7 @@ const MARK_TEXT: &str =
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
 /// Files and folders in the directory itself; the logs come on top.
-const NAMES: [&str; 12] = [
+const NAMES: [&str; 14] = [
     "accounts.key",
     "authority",
     "balancer.json",
@@ -26,6 +26,8 @@ const NAMES: [&str; 12] = [
     "network.log",
     "network-state.json",
     "operator.json",
+    "paypal.json",
+    "paypal-secret",
     "ports.json",
     "processes.json",
     "sample-account.json",

@@ -29,8 +29,6 @@ pub(super) const MINER_NAME: &str = "carol";
 const PROGRAMS: [&str; 3] = ["monerod", "monero-wallet-rpc", "setpriv"];
 /// Shares have difficulty 1, so one in four is a block. Generating a block costs as many hashes.
 const NETWORK_DIFFICULTY: u64 = 4;
-/// A ring needs 16 unlocked outputs. These unlock before the pool's first block does.
-const RING_BLOCKS: u64 = 24;
 const BLOCKS_PER_SHARE: u32 = 3;
 const BLOCK_PAUSE: Duration = Duration::from_millis(700);
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -91,7 +89,8 @@ impl DemoMonero {
     pub(super) async fn start(demo_directory: &Path) -> anyhow::Result<Self> {
         let directory = demo_directory.join(NAME);
         let mut daemon = RegtestDaemon::start(&directory.join("daemon")).await?;
-        let missing = RING_BLOCKS.saturating_sub(daemon.client().info().await?.tip_height);
+        let missing =
+            regtest::BLOCKS_BEFORE_MINING.saturating_sub(daemon.client().info().await?.tip_height);
         let (wallet_directory, others) = (directory.join("wallet"), regtest::address(0));
         let (wallet, _) = tokio::try_join!(
             RegtestWallet::start(&wallet_directory, &daemon),

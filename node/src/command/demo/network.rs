@@ -57,6 +57,8 @@ pub(super) struct Shared<'a> {
     pub(super) mail_port: Option<u16>,
     pub(super) has_incentives: bool,
     pub(super) monero: Option<&'a DemoMonero>,
+    /// The sections of the payment providers; may be empty.
+    pub(super) gateways: String,
 }
 
 /// Where the demo keeps what.
@@ -304,7 +306,7 @@ key_file = "../accounts.key"
 # The miners keep the cores of this machine busy.
 hashing_nice = 0
 url = "http://localhost:{site}"
-{mail}[panel]
+{mail}{gateways}[panel]
 listen = "127.0.0.1:{panel}"
 [health]
 listen = "127.0.0.1:0"
@@ -322,6 +324,7 @@ operator_second_factor = "optional"
         api = ports.api,
         site = shared.site_port,
         mail = shared.mail_port.map(mail_section).unwrap_or_default(),
+        gateways = shared.gateways,
         rules = match shared.has_incentives {
             true => incentives::SETTINGS,
             false => "",

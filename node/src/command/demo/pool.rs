@@ -21,13 +21,14 @@ use tokio::task::JoinSet;
 use super::account::SampleAccount;
 use super::api::Api;
 use super::mailbox::{self, Email, Mailbox};
+use super::miners::{MINERS, miner_addresses};
 use super::monero::{self, DemoMonero, view::MoneroScene};
 use super::network::{
     BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NODES, NodePorts, Shared, write,
 };
 use super::operator::Operator;
 use super::retarget::Retarget;
-use super::{DemoRunArgs, incentives};
+use super::{DemoRunArgs, gateway, incentives};
 use crate::admin_client::{AdminClient, Missing};
 use crate::config::{Config, environment};
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
@@ -44,33 +45,6 @@ const AWAY: Duration = Duration::from_secs(20);
 
 /// For one question to a node; one that is being killed must not hold up the screen.
 const QUESTION_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// The miners: a name, an address of the test networks, and a worker. Each prefers another node.
-pub(super) const MINERS: [(&str, &str, &str); 3] = [
-    (
-        "alice",
-        "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
-        "garage",
-    ),
-    (
-        "bob",
-        "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c",
-        "attic",
-    ),
-    (
-        "alice",
-        "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
-        "cellar",
-    ),
-];
-
-/// The name and address of each of the [`MINERS`]' owners.
-pub(super) fn miner_addresses() -> Vec<(&'static str, &'static str)> {
-    let mut owners = MINERS.map(|(name, address, _)| (name, address)).to_vec();
-    owners.sort_unstable();
-    owners.dedup();
-    owners
-}
 
 /// Everything the demo started.
 pub(super) struct DemoPool {
@@ -156,6 +130,7 @@ impl DemoPool {
             mail_port: mailbox.as_ref().map(|mailbox| mailbox.port),
             has_incentives: has_sample_data,
             monero: monero.as_ref(),
+            gateways: gateway::start(args).await?,
         };
         layout.configure(&shared, &ports)?;
         let http = reqwest::Client::builder().timeout(QUESTION_TIMEOUT).build();
@@ -178,7 +153,7 @@ impl DemoPool {
         pool.start_cluster(&ports).await?;
         pool.start_miners(args.load)?;
         if has_sample_data {
-            pool.create_sample_data(mailbox)?;
+            pool.create_sample_data(mailbox, args.gateway)?;
         }
         Ok(pool)
     }
@@ -201,13 +176,16 @@ impl DemoPool {
     }
 
     /// Runs in the background, because the account has to wait for the miners' first shares.
-    fn create_sample_data(&mut self, mailbox: Option<Mailbox>) -> anyhow::Result<()> {
+    fn create_sample_data(&mut self, mailbox: Option<Mailbox>, sells: bool) -> anyhow::Result<()> {
         let (client, file) = (self.client()?, self.layout.sample_account_file());
         let account = SampleAccount::load_or_generate(&file)?;
         self.account = Some(account.clone());
         self.setup
             .spawn(account.set_up(file, self.balancer.site, mailbox));
         self.setup.spawn(incentives::fund_bonus(client));
+        if sells {
+            self.setup.spawn(gateway::enable(self.client()?));
+        }
         Ok(())
     }
 

@@ -13,8 +13,9 @@ use raftpool_api::dto::names::BlockState;
 use raftpool_api::dto::node::Node;
 use raftpool_api::dto::pool::PoolAndNode;
 
+use super::miners::miner_addresses;
 use super::monero::view::MoneroScene;
-use super::pool::{Scene, miner_addresses};
+use super::pool::Scene;
 use super::story::Story;
 use crate::amount::{xel, xel_if_known};
 use crate::output::Output;

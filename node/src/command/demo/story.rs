@@ -11,8 +11,9 @@ use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::word::Word;
 use raftpool_ledger::coin::{CoinParams, Currency};
 
+use super::miners::MINERS;
 use super::monero;
-use super::pool::{MINERS, Scene};
+use super::pool::Scene;
 use crate::words::counted;
 
 /// How many lines the screen has room for.

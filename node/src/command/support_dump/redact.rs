@@ -356,8 +356,8 @@ body = "key=hunter15&text={text}"
         let shown = configuration(&whole).unwrap_or_else(|_| panic!("no TOML: {whole}"));
         assert_eq!(
             shown.matches(REMOVED).count(),
-            5,
-            "arguments and templates: {shown}"
+            7,
+            "arguments, templates and key IDs: {shown}"
         );
     }
 

@@ -104,7 +104,7 @@ impl DevnetConfig {
             auto_mine_every_ms: None,
             auto_mine_ahead_ms: 0,
             getwork_rate_limit_ms: 500,
-            wallet_seed: "raftpool devnet wallet".to_owned(),
+            wallet_seed: crate::DEFAULT_WALLET_SEED.to_owned(),
             wallet_username: "wallet".to_owned(),
             wallet_password: "wallet".to_owned(),
             listen: Listen {

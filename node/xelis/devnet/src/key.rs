@@ -2,6 +2,9 @@
 
 use raftpool_chain::signature::SigningKey;
 
+/// The seed of the wallet unless another one is configured.
+pub const DEFAULT_WALLET_SEED: &str = "raftpool devnet wallet";
+
 const CONTEXT: &str = "raftpool devnet 2026 wallet key";
 
 /// Public key of the wallet of a seed text: a point of the curve, the same for the same text.

@@ -51,5 +51,5 @@ pub use control::{AccountState, Control, ControlError, DaemonState, NetworkState
 pub use devnet::{Devnet, DevnetError};
 pub use dialect::{Dialect, UnknownDialect};
 pub use faults::{Endpoint, Fault, FaultKind};
-pub use key::{wallet_key, wallet_signing_key};
+pub use key::{DEFAULT_WALLET_SEED, wallet_key, wallet_signing_key};
 pub use persistence::StateFileError;

@@ -2,7 +2,7 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { payoutsQuery, poolQuery } from "@/api/queries";
-import { formatAmount, parseAtomic, parseAmount, plainAmount } from "@/lib/amount";
+import { formatAmount, parseAmount, parseAtomic, plainAmount } from "@/lib/amount";
 import { feeOfPayee, feePart } from "@/lib/fee";
 import { numbers, settings as words } from "@/lib/messages";
 import { formatPercent } from "@/lib/number";
@@ -39,7 +39,8 @@ export function ThresholdSection({
     event.preventDefault();
     if (amount !== null && problem === undefined) change.send(amount.toString());
   };
-  const inForce = own === null ? threshold.pool(formatAmount(minimum)) : threshold.own(formatAmount(own));
+  const inForce =
+    own === null ? threshold.pool(formatAmount(minimum)) : threshold.own(formatAmount(own));
   return (
     <Section title={threshold.title} text={threshold.text}>
       <form onSubmit={submit} noValidate className="flex flex-col items-start gap-3">

@@ -15,6 +15,7 @@ export const frame = {
     access: "Токены и ссылки",
     data: "Ваши данные",
     fees: "Скидки и рефералы",
+    payouts: "Способ выплаты",
   },
   logOut: "Выйти",
   closed: {
@@ -125,6 +126,7 @@ export const security = {
       contact_removed: "Канал удалён",
       factors_changed: "Изменены",
       payee_changed: "Новый адрес для отчислений",
+      payout_method_changed: "Новый способ выплаты",
     },
   },
   secure: {

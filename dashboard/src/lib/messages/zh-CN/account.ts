@@ -14,6 +14,7 @@ export const frame = {
     access: "令牌与链接",
     data: "我的数据",
     fees: "费率与推荐",
+    payouts: "收款方式",
   },
   logOut: "退出登录",
   closed: {
@@ -119,6 +120,7 @@ export const security = {
       contact_removed: "已移除渠道",
       factors_changed: "已更改",
       payee_changed: "新的佣金地址",
+      payout_method_changed: "新的收款方式",
     },
   },
   secure: {

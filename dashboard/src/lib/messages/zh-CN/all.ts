@@ -21,6 +21,7 @@ export * from "./payout-states";
 export * from "./payouts";
 export * from "./reference";
 export * from "./rules";
+export * from "./sales";
 export * from "./settings";
 export * from "./signing";
 export * from "./start";

@@ -27,6 +27,8 @@ export const payouts = {
     intro: "矿池收到过的每一笔资金，都恰好归入以下一个类别。",
     balances: "矿工余额",
     in_flight: "支付中",
+    selling: "出售中",
+    bought: "已从矿工买入",
     undistributed: "已结算，待分配",
     paid: "已支付给矿工",
     networkFees: "网络手续费",

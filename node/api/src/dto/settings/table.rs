@@ -9,6 +9,7 @@ use raftpool_ledger::settings::{offer, offered};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::gateway::{self, GatewaySection};
 use super::incentives::IncentivesSection;
 use super::values::Input::{self, Amount, AmountOrNone, Fixed, Number, OneOf, SomeOf, Switch};
 use super::values::{Choice, SettingField, several};
@@ -39,7 +40,11 @@ impl SettingsSection {
 pub(crate) fn fields(params: &CoinParams) -> Vec<SettingField> {
     let mut fields = all_fields(params.currency.symbol());
     fields.retain(|field| params.id.is_default() || !POOL_WIDE.contains(&field.key));
-    fields
+    let expand = |field: SettingField| match field.key {
+        "gateway" => gateway::fields(field.group),
+        _ => vec![field],
+    };
+    fields.into_iter().flat_map(expand).collect()
 }
 
 /// A tenth of a coin.
@@ -180,6 +185,11 @@ settings! {
         /// Whether the ledger keeps all history instead of moving it to the archive.
         history_forever: bool = false,
             Switch(&[("false", "Move to the archive"), ("true", "Keep in the ledger")]), "Older history";
+    }
+    "Payment gateways" {
+        /// The terms on which the pool buys miners' balances and pays for them through PayPal or
+        /// Stripe. Disabled by default.
+        gateway: GatewaySection = GatewaySection::default(), Fixed, "Payment gateways";
     }
     "Accounts" {
         /// Account registration policy: "open" (anyone can register), "approved" (anyone can

@@ -32,6 +32,7 @@ pub(super) enum Input {
     SomeOf(&'static [(&'static str, &'static str)]),
     Incentives,
     Recipients,
+    Text,
     Fixed,
 }
 

@@ -23,11 +23,11 @@ async fn statement_table_and_earnings_add_up_with_all_three_kinds() -> Result<()
     assert_eq!(
         rows.collect::<Vec<_>>(),
         [
-            "kind day,fee_atomic,mature,in_flight,paid,network_fees,debt",
-            &format!("bonus_paid {SUNDAY},,{bonus},,,,"),
-            &format!("commissions_paid {FRIDAY},,117000,,,,"),
-            &format!("rebates_paid {FRIDAY},,250000,,,,"),
-            "block_settled ,1000000,199000000,,,,",
+            "kind day,fee_atomic,mature,in_flight,paid,network_fees,debt,selling,sold",
+            &format!("bonus_paid {SUNDAY},,{bonus},,,,,,"),
+            &format!("commissions_paid {FRIDAY},,117000,,,,,,"),
+            &format!("rebates_paid {FRIDAY},,250000,,,,,,"),
+            "block_settled ,1000000,199000000,,,,,,",
         ]
     );
     let older = format!("statement.csv?before={}", lines[2]["index"]);

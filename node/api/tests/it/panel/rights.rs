@@ -14,6 +14,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::scene::{CASHIER_ID, OWNER_ID, ROLES, Scene, code};
+use crate::gateways::{CAROL, attempt, offer, seller};
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, NOW_MS};
 
@@ -25,6 +26,11 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
     let token = hex::encode(token_id(&token_hash("a token")));
     let (ann, block) = (json!({"name": "ann"}), "04".repeat(32));
     vec![
+        ("cashier", "/sales/approve", json!({"sale_id": 2})),
+        ("cashier", "/sales/reject", json!({"sale_id": 2})),
+        ("owner", "/sales/resolve", json!({"sale_id": 1, "from": "sending", "to": "unknown"})),
+        ("support", "/gateways/pause", json!({"provider": "paypal"})),
+        ("cashier", "/gateways/resume", json!({"provider": "paypal"})),
         ("cashier", "/payouts/approve", json!({"payout_id": 3})),
         ("cashier", "/payouts/release", json!({"payout_id": 3})),
         ("cashier", "/payouts/reject", json!({"payout_id": 4})),
@@ -73,7 +79,11 @@ fn stray_block() -> Body {
 async fn each_role_makes_its_changes_and_no_others() -> anyhow::Result<()> {
     for (rank, role) in ROLES.into_iter().enumerate() {
         let scene = Scene::begin().await?;
+        offer(&scene.pool)?;
+        seller(&scene.pool, "carol", CAROL, 1).await?;
+        attempt(&scene.pool, 1)?;
         scene.want_approvals(false)?;
+        seller(&scene.pool, "dave", "xet:dave", 2).await?;
         scene.pool.propose(make_token(BOB, "a token"))?;
         scene.pool.propose(stray_block())?;
         let deposit = by_otto(json!({"from": "deposits", "to": "reserve", "amount_atomic": "5"}));
@@ -120,7 +130,7 @@ async fn every_role_reads_everything_and_nobody_else_anything() -> anyhow::Resul
     let document: Value = serde_json::from_str(&raftpool_api::panel::openapi_json())?;
     let paths = document["paths"].as_object().expect("paths").iter();
     let paths: Vec<_> = paths.filter(|(_, item)| item["get"].is_object()).collect();
-    assert_eq!(paths.len(), 26);
+    assert_eq!(paths.len(), 29);
     for (path, _) in paths {
         let path = path.replace("/admin/v1", "").replace("{address}", ALICE);
         let path = path

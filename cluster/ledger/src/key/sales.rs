@@ -1,0 +1,29 @@
+//! Ranges of the keys of sales.
+
+use raftpool_proto::ledger::{self as row, Reference};
+
+use super::table::*;
+use super::typed::{Key, Range};
+use crate::coin::CoinId;
+use crate::command::Provider;
+
+pub(crate) fn gateway_of(provider: Provider) -> Key<row::Gateway> {
+    gateway(i32::from(provider).unsigned_abs().into())
+}
+
+pub(crate) fn destination_users(coin: CoinId) -> Range<Reference> {
+    DESTINATION_USER.under(u64::from(coin.field()))
+}
+
+pub(crate) fn sales_below(id: Option<u64>) -> Range<row::Sale> {
+    SALE.all().below(id.map(sale))
+}
+
+pub(crate) fn miner_sales_below(address: &str, id: Option<u64>) -> Range<Reference> {
+    let sales = MINER_SALE.under(address);
+    sales.below(id.map(|id| miner_sale(address, id)))
+}
+
+pub(crate) fn sale_indexes() -> [Range<Reference>; 2] {
+    [SALE_KEY.all(), MINER_SALE.all()]
+}

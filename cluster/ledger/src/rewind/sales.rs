@@ -1,0 +1,44 @@
+//! The times of sales and gateways.
+
+use super::{Now, rewrite, rewrite_one};
+use crate::command::SaleState;
+use crate::draft::Draft;
+use crate::key;
+use crate::sales::PROVIDERS;
+use crate::stop::Stop;
+
+pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+    rewrite(ledger, key::sales_below(None), |sale| {
+        // The real age of its key is unknown, so another attempt could pay twice.
+        if sale.state() == SaleState::Sending && sale.first_attempt_ms > now.0 {
+            sale.set_state(SaleState::Unknown);
+            sale.reason = "the ledger's time was set back while it was being sent".into();
+        }
+        // So is the age of its price.
+        if sale.reserved_at_ms > now.0 {
+            now.cap(&mut sale.expires_at_ms);
+        }
+        for approval in sale.approval.iter_mut().chain(&mut sale.first_approval) {
+            now.cap(&mut approval.approved_at_ms);
+        }
+        now.cap(&mut sale.reserved_at_ms);
+        now.cap(&mut sale.first_attempt_ms);
+        now.cap(&mut sale.last_attempt_ms);
+        now.cap(&mut sale.changed_at_ms);
+        now.cap(&mut sale.paid_at_ms);
+    })?;
+    rewrite_one(ledger, key::sales_head(), |head| now.cap_day(&mut head.day))?;
+    for provider in PROVIDERS {
+        rewrite_one(ledger, key::gateway_of(provider), |gateway| {
+            now.cap(&mut gateway.paused_at_ms);
+            now.cap(&mut gateway.lost_since_ms);
+            now.cap(&mut gateway.lost_until_ms);
+            now.cap(&mut gateway.reconciled_at_ms);
+            if let Some(last) = &mut gateway.reconciliation {
+                now.cap(&mut last.since_ms);
+                now.cap(&mut last.until_ms);
+            }
+        })?;
+    }
+    Ok(())
+}

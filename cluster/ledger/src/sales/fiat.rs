@@ -1,0 +1,64 @@
+//! Amounts of fiat currencies, as integers of their smallest payable unit.
+
+/// Currencies without a minor unit, and those in which PayPal or Stripe pays only whole amounts.
+const WHOLE: [&str; 19] = [
+    "BIF", "CLP", "DJF", "GNF", "HUF", "ISK", "JPY", "KMF", "KRW", "MGA", "PYG", "RWF", "TWD",
+    "UGX", "VND", "VUV", "XAF", "XOF", "XPF",
+];
+
+/// The decimals of amounts in a currency: 0 or 2. Stored amounts depend on it, so it never changes.
+pub fn fiat_decimals(currency: &str) -> u32 {
+    if WHOLE.contains(&currency) { 0 } else { 2 }
+}
+
+/// An amount as a decimal number: "12.34".
+pub fn fiat_value(minor: u64, currency: &str) -> String {
+    match fiat_decimals(currency) {
+        0 => minor.to_string(),
+        _ => format!("{}.{:02}", minor / 100, minor % 100),
+    }
+}
+
+/// An amount for messages: "12.34 USD".
+pub fn fiat_text(minor: u64, currency: &str) -> String {
+    format!("{} {currency}", fiat_value(minor, currency))
+}
+
+/// Parses an unsigned decimal number; `None` if it is malformed, too large or would need rounding.
+pub fn parse_fiat(text: &str, currency: &str) -> Option<u64> {
+    let text = text.trim();
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
+    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
+    let (significant, width) = (
+        fraction.trim_end_matches('0'),
+        fiat_decimals(currency) as usize,
+    );
+    if !is_digits(whole) || !is_digits(fraction) || significant.len() > width {
+        return None;
+    }
+    format!("{whole}{significant:0<width$}").parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_are_written_and_parsed_exactly() {
+        assert_eq!(fiat_text(1_205, "USD"), "12.05 USD");
+        assert_eq!(fiat_text(1_205, "JPY"), "1205 JPY");
+        for (text, currency, minor) in [
+            (" 12.5 ", "USD", Some(1_250)),
+            ("12", "EUR", Some(1_200)),
+            ("0.050", "USD", Some(5)),
+            ("1200.00", "HUF", Some(1_200)),
+            ("12.5", "JPY", None),
+            ("0.001", "USD", None),
+            ("-1", "USD", None),
+            ("1.", "USD", None),
+            ("18446744073709551615", "USD", None),
+        ] {
+            assert_eq!(parse_fiat(text, currency), minor, "{text}");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Pausing a provider, and the results of reconciling with it.
+
+use super::{Gateway, PROVIDERS, known_provider, provider_title, record_audit};
+use crate::check::{REASON_BYTES_MAX, check_reason, invalid};
+use crate::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliation};
+use crate::draft::Draft;
+use crate::payouts::pause_for;
+use crate::quota::DAY_MS;
+use crate::stop::Stop;
+use crate::text::shown;
+use crate::users::check::require;
+use crate::{Outcome, key};
+
+/// The most differences that one reconciliation reports.
+pub const DIFFERENCES_MAX: usize = 32;
+/// How far back sales are looked for when no restore says since when they may be missing.
+const LOST_MS: u64 = 30 * DAY_MS;
+
+pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+    check_reason(&command.reason)?;
+    let provider = known_provider(command.provider)?;
+    let mut gateway = ledger.view().gateway(provider)?;
+    if command.paused && command.until_reconciled && !gateway.must_reconcile {
+        let kept_until_ms = ledger.view().beginning()?.map(|it| it.kept_until_ms);
+        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(LOST_MS));
+        require_reconciliation(ledger, provider, since_ms, &command.reason)?;
+    } else if command.paused == gateway.is_paused {
+        return Ok(Outcome::Done);
+    } else {
+        require(
+            !gateway.must_reconcile,
+            "paused",
+            "the restored ledger may be missing sales: run `raftpool gateway reconcile` first",
+        )?;
+        let reason = command.paused.then_some(command.reason.as_str());
+        set_pause(&mut gateway, reason, ledger.time_ms);
+        ledger.put(key::gateway_of(provider), &gateway);
+    }
+    let done = if command.paused { "paused" } else { "resumed" };
+    let summary = format!("{} {done}", provider_title(provider));
+    record_audit(ledger, "pause_gateway", summary, &command.reason)?;
+    Ok(Outcome::Done)
+}
+
+fn set_pause(gateway: &mut Gateway, reason: Option<&str>, now_ms: u64) {
+    gateway.is_paused = reason.is_some();
+    gateway.reason = reason.unwrap_or_default().to_owned();
+    gateway.paused_at_ms = if gateway.is_paused { now_ms } else { 0 };
+}
+
+/// Stops the provider's sales and on-chain payouts. A lost sale may have paid any balance, because the
+/// destination may have been set in the lost period too.
+pub(super) fn require_reconciliation(
+    ledger: &mut Draft<'_>,
+    provider: Provider,
+    since_ms: u64,
+    reason: &str,
+) -> Result<(), Stop> {
+    let mut gateway = ledger.view().gateway(provider)?;
+    gateway.lost_since_ms = match gateway.must_reconcile {
+        true => gateway.lost_since_ms.min(since_ms),
+        false => since_ms,
+    };
+    gateway.lost_until_ms = ledger.time_ms;
+    (gateway.must_reconcile, gateway.holds_payouts) = (true, true);
+    set_pause(&mut gateway, Some(reason), ledger.time_ms);
+    ledger.put(key::gateway_of(provider), &gateway);
+    if ledger.view().payouts_paused()?.is_none() {
+        let reason = "the ledger must be reconciled with the payment gateways";
+        pause_for(ledger, reason.to_owned(), false)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Stop> {
+    for provider in PROVIDERS {
+        if ledger.view().gateway(provider)?.holds_payouts {
+            let problem = format!(
+                "the restored ledger may be missing sales that {} has paid: reconcile that gateway \
+                 first, or waive its reconciliation",
+                provider_title(provider)
+            );
+            return Err(invalid("paused", problem).into());
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn reconcile(
+    ledger: &mut Draft<'_>,
+    command: &ReconcileGateway,
+) -> Result<Outcome, Stop> {
+    let provider = known_provider(command.provider)?;
+    let (now_ms, title) = (ledger.time_ms, provider_title(provider));
+    let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
+    require(
+        is_past,
+        "until_ms",
+        "must be between since_ms and the present",
+    )?;
+    // No text may keep a difference from pausing the gateway, so the lines are cut to size.
+    let line = |text: &String| {
+        let text = shown(text);
+        text[..text.floor_char_boundary(REASON_BYTES_MAX)].to_owned()
+    };
+    let differences = Vec::from_iter(command.differences.iter().take(DIFFERENCES_MAX).map(line));
+    let mut gateway = ledger.view().gateway(provider)?;
+    let covers_loss =
+        command.since_ms <= gateway.lost_since_ms && gateway.lost_until_ms <= command.until_ms;
+    if !differences.is_empty() && !gateway.is_paused {
+        let reason = "the ledger and the provider's records differ";
+        set_pause(&mut gateway, Some(reason), now_ms);
+        record_audit(
+            ledger,
+            "reconcile_gateway",
+            format!("{title} paused"),
+            reason,
+        )?;
+    } else if differences.is_empty() && gateway.must_reconcile && covers_loss {
+        (gateway.must_reconcile, gateway.holds_payouts) = (false, false);
+        (gateway.lost_since_ms, gateway.lost_until_ms) = (0, 0);
+        let reason = "the ledger and the provider's records agree";
+        record_audit(
+            ledger,
+            "reconcile_gateway",
+            format!("{title} reconciled"),
+            reason,
+        )?;
+    }
+    gateway.reconciliation = Some(ReconcileGateway {
+        differences,
+        ..*command
+    });
+    gateway.reconciled_at_ms = now_ms;
+    ledger.put(key::gateway_of(provider), &gateway);
+    Ok(Outcome::Done)
+}
+
+pub(crate) fn waive(
+    ledger: &mut Draft<'_>,
+    command: &WaiveReconciliation,
+) -> Result<Outcome, Stop> {
+    check_reason(&command.reason)?;
+    let provider = known_provider(command.provider)?;
+    let mut gateway = ledger.view().gateway(provider)?;
+    if std::mem::take(&mut gateway.holds_payouts) {
+        ledger.put(key::gateway_of(provider), &gateway);
+        let title = provider_title(provider);
+        let summary = format!("on-chain payouts no longer wait for {title}");
+        record_audit(ledger, "waive_reconciliation", summary, &command.reason)?;
+    }
+    Ok(Outcome::Done)
+}

@@ -1,0 +1,112 @@
+//! Sales: the pool buys a miner's balance and pays for it through a payment gateway (promise P3).
+//!
+//! The request and its idempotency key are fixed when a sale is reserved, and every call that could create
+//! the payment is recorded before it is made. Coins return to a balance only on proof that nothing was
+//! paid, or by an operator's decision. Fiat amounts are kept in the sale and never enter the journal.
+
+pub(crate) mod destination;
+mod fiat;
+pub(crate) mod gateway;
+mod idempotency;
+pub(crate) mod progress;
+mod quote;
+pub(crate) mod reservation;
+pub(crate) mod restore;
+pub(crate) mod settings;
+pub(crate) mod transition;
+pub(crate) mod verify;
+mod view;
+
+pub use fiat::{fiat_decimals, fiat_text, fiat_value, parse_fiat};
+pub use gateway::DIFFERENCES_MAX;
+pub use idempotency::key_prefix;
+pub use progress::{SaleStep, retry_window_ms};
+pub use quote::{NoSale, OPEN_SALES_MAX, Quote};
+pub use raftpool_proto::ledger::{Destination, Gateway, Sale};
+
+use raftpool_proto::ledger as row;
+
+use crate::Rejection;
+use crate::audits::audit;
+use crate::check::invalid;
+use crate::command::{Provider, SaleState};
+use crate::draft::Draft;
+use crate::stop::Stop;
+
+/// The command version that introduced sales.
+pub const SALES_VERSION: u32 = 11;
+
+/// Every provider.
+pub const PROVIDERS: [Provider; 2] = [Provider::Paypal, Provider::Stripe];
+
+/// A provider's name in the API, the configuration and on the command line.
+pub fn provider_name(provider: Provider) -> &'static str {
+    match provider {
+        Provider::Unspecified => "unspecified",
+        Provider::Paypal => "paypal",
+        Provider::Stripe => "stripe",
+    }
+}
+
+/// A provider's name in sentences.
+pub fn provider_title(provider: Provider) -> &'static str {
+    match provider {
+        Provider::Unspecified => "an unknown provider",
+        Provider::Paypal => "PayPal",
+        Provider::Stripe => "Stripe",
+    }
+}
+
+/// The provider of a name, in any case.
+pub fn provider_of_name(name: &str) -> Option<Provider> {
+    let is_it = |it: &Provider| provider_name(*it).eq_ignore_ascii_case(name.trim());
+    PROVIDERS.into_iter().find(is_it)
+}
+
+/// A state's name in the API and on the command line.
+pub fn state_name(state: SaleState) -> &'static str {
+    match state {
+        SaleState::Unspecified => "unspecified",
+        SaleState::Reserved => "reserved",
+        SaleState::Sending => "sending",
+        SaleState::Sent => "sent",
+        SaleState::Unknown => "unknown",
+        SaleState::Paid => "paid",
+        SaleState::Returned => "returned",
+        SaleState::Reversed => "reversed",
+    }
+}
+
+/// Whether the sale's coins are neither sold nor back in the balance.
+pub fn is_open(sale: &Sale) -> bool {
+    use SaleState::{Reserved, Sending, Sent, Unknown};
+    matches!(sale.state(), Reserved | Sending | Sent | Unknown)
+}
+
+/// Whether the sale cannot be sent before an operator approves it.
+pub fn awaits_approval(sale: &Sale) -> bool {
+    sale.state() == SaleState::Reserved && sale.needs_approval && sale.approval.is_none()
+}
+
+fn known_provider(number: i32) -> Result<Provider, Rejection> {
+    let known = PROVIDERS.into_iter().find(|it| i32::from(*it) == number);
+    known.ok_or_else(|| invalid("provider", "must be paypal or stripe"))
+}
+
+fn record_audit(
+    ledger: &mut Draft<'_>,
+    action: &str,
+    summary: String,
+    reason: &str,
+) -> Result<(), Stop> {
+    let action = action.to_owned();
+    let change = row::audit::Change::Gateway(row::GatewayAudit { action, summary });
+    Ok(audit(ledger, reason, change)?)
+}
+
+/// "sale 7 (12.34 USD through PayPal)".
+fn describe(sale: &Sale) -> String {
+    let net = fiat_text(sale.net_minor, &sale.currency);
+    let provider = provider_title(sale.provider());
+    format!("sale {} ({net} through {provider})", sale.id)
+}

@@ -1,0 +1,194 @@
+//! From a reserved sale to its end: attempts, the provider's results, and an operator's decisions.
+
+use super::settings::is_offered;
+use super::transition::{enter, find, save};
+use super::{Sale, awaits_approval, describe, record_audit, state_name};
+use crate::check::{check_reason, invalid};
+use crate::command::{AttemptSale, NoteSale, Provider, ResolveSale, SaleResult, SaleState};
+use crate::draft::Draft;
+use crate::payouts::check_term;
+use crate::quota::{DAY_MS, HOUR_MS};
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::stop::Stop;
+use crate::text::is_plain;
+use crate::users::check::require;
+use crate::{Outcome, Rejection, key};
+
+const PROVIDER_ID_BYTES_MAX: usize = 255;
+
+/// What the leader does next with a sale.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SaleStep {
+    /// Nothing: it waits for an operator, or is closed.
+    Wait,
+    /// Cancel it, for this reason.
+    Cancel(&'static str),
+    /// Commit `AttemptSale` with this number, and then send the request once.
+    Attempt(u32),
+    /// The provider may have forgotten the key. Look the payment up, or else note it as unknown.
+    GiveUp,
+    /// Ask the provider for the payment's status.
+    Poll,
+}
+
+/// How long after the first attempt a request may be repeated. PayPal keeps a key for 30 days, and
+/// Stripe for 24 hours.
+pub fn retry_window_ms(provider: Provider) -> u64 {
+    match provider {
+        Provider::Paypal => 20 * DAY_MS,
+        Provider::Stripe | Provider::Unspecified => 23 * HOUR_MS,
+    }
+}
+
+impl LedgerView<'_> {
+    /// What is to be done with a sale at `now_ms`, or at the ledger's time if that is later.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn sale_step(&self, sale: &Sale, now_ms: u64) -> ViewResult<SaleStep> {
+        let now_ms = now_ms.max(self.time_ms()?);
+        let attempt = match awaits_approval(sale) || self.are_sales_paused(sale.provider())? {
+            true => SaleStep::Wait,
+            false => SaleStep::Attempt(sale.attempts.saturating_add(1)),
+        };
+        let age_ms = now_ms.saturating_sub(sale.first_attempt_ms);
+        Ok(match sale.state() {
+            SaleState::Reserved => self
+                .obstacle(sale, now_ms)?
+                .map_or(attempt, SaleStep::Cancel),
+            SaleState::Sending if age_ms >= retry_window_ms(sale.provider()) => SaleStep::GiveUp,
+            SaleState::Sending => attempt,
+            SaleState::Sent => SaleStep::Poll,
+            _ => SaleStep::Wait,
+        })
+    }
+
+    /// Why a reserved sale must not be sent.
+    fn obstacle(&self, sale: &Sale, now_ms: u64) -> ViewResult<Option<&'static str>> {
+        let present = self.destination(&sale.miner)?;
+        let present = present.map(|(user_id, destination)| (user_id, destination.id));
+        Ok(if now_ms >= sale.expires_at_ms {
+            Some("it was not sent within 24 hours")
+        } else if self.load(key::hold(&sale.miner))?.is_some() {
+            Some("the address is on hold")
+        } else if present != Some((sale.user_id, sale.destination_id)) {
+            Some("the destination was changed or removed")
+        } else if !is_offered(&self.gateway_settings()?, sale.provider()) {
+            Some("the provider is no longer offered")
+        } else {
+            None
+        })
+    }
+}
+
+pub(crate) fn attempt(ledger: &mut Draft<'_>, command: &AttemptSale) -> Result<Outcome, Stop> {
+    check_term(ledger, command.term)?;
+    let mut sale = find(ledger, command.sale_id)?;
+    let is_sending = sale.state() == SaleState::Sending;
+    if is_sending && (sale.attempts, sale.attempt_term) == (command.attempt, command.term) {
+        return Ok(Outcome::Done);
+    }
+    let step = ledger.view().sale_step(&sale, ledger.time_ms)?;
+    let is_allowed = step == SaleStep::Attempt(command.attempt);
+    require(is_allowed, "attempt", "the sale must not be sent now")?;
+    sale.attempts = command.attempt;
+    sale.attempt_term = command.term;
+    sale.last_attempt_ms = ledger.time_ms;
+    if is_sending {
+        save(ledger, &sale)?;
+    } else {
+        sale.first_attempt_ms = ledger.time_ms;
+        enter(ledger, &mut sale, SaleState::Sending, "", false)?;
+    }
+    Ok(Outcome::Done)
+}
+
+pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome, Stop> {
+    use {SaleResult as R, SaleState as S};
+    check_term(ledger, command.term)?;
+    let mut sale = find(ledger, command.sale_id)?;
+    let (from, result) = (sale.state(), command.result());
+    // An earlier attempt without a response may have been carried out.
+    let is_only_attempt = (sale.attempts, sale.attempt_term) == (1, command.term);
+    let to = match (from, result) {
+        (S::Reserved | S::Returned, R::Cancelled) => S::Returned,
+        (S::Sending, R::Declined) if is_only_attempt => S::Returned,
+        (S::Sending, R::Declined) | (S::Sending | S::Sent | S::Unknown, R::Unknown) => S::Unknown,
+        (S::Sending | S::Sent, R::Sent) => S::Sent,
+        (S::Sending | S::Sent | S::Paid, R::Paid) => S::Paid,
+        (S::Sending | S::Sent, R::Failed) => S::Returned,
+        (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed) => S::Reversed,
+        (S::Returned | S::Unknown, R::Declined)
+        | (S::Returned | S::Reversed, R::Failed | R::Reversed) => from,
+        _ => return Err(in_state("result", &sale).into()),
+    };
+    learn(&mut sale, &command.provider_id, command.provider_fee_minor)?;
+    let cites_payment = matches!(result, R::Sent | R::Paid | R::Failed | R::Reversed);
+    let is_identified = !cites_payment || !sale.provider_id.is_empty();
+    require(is_identified, "provider_id", "must not be empty")?;
+    if from == to {
+        save(ledger, &sale)?;
+    } else {
+        let is_at_fault = command.is_destination_at_fault;
+        enter(ledger, &mut sale, to, &command.reason, is_at_fault)?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Promise P12: each decision can be corrected by the opposite one.
+pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<Outcome, Stop> {
+    use SaleState as S;
+    check_reason(&command.reason)?;
+    let mut sale = find(ledger, command.sale_id)?;
+    let (from, to) = (command.from(), command.to());
+    let is_allowed = match (from, to) {
+        (S::Reserved | S::Unknown | S::Paid, S::Returned)
+        | (S::Sending | S::Sent, S::Unknown)
+        | (S::Unknown, S::Paid) => true,
+        (S::Returned | S::Reversed, S::Paid) => sale.attempts > 0 || sale.is_restored,
+        _ => false,
+    };
+    let (before, after) = (state_name(from), state_name(to));
+    if !is_allowed {
+        let problem = format!("the sale cannot be changed from {before} to {after}");
+        return Err(invalid("to", problem).into());
+    }
+    if sale.state() == to {
+        return Ok(Outcome::Done);
+    }
+    if sale.state() != from {
+        return Err(in_state("from", &sale).into());
+    }
+    if !command.provider_id.is_empty() {
+        // An operator may correct it.
+        sale.provider_id.clear();
+    }
+    learn(&mut sale, &command.provider_id, 0)?;
+    enter(ledger, &mut sale, to, &command.reason, false)?;
+    let summary = format!("{} changed from {before} to {after}", describe(&sale));
+    record_audit(ledger, "resolve_sale", summary, &command.reason)?;
+    Ok(Outcome::Done)
+}
+
+/// Keeps what the provider says about the payment. A second ID would be a second payment.
+pub(super) fn learn(sale: &mut Sale, provider_id: &str, fee_minor: u64) -> Result<(), Rejection> {
+    require(
+        provider_id.len() <= PROVIDER_ID_BYTES_MAX && is_plain(provider_id),
+        "provider_id",
+        "must be a single line of at most 255 bytes",
+    )?;
+    if sale.provider_id.is_empty() {
+        provider_id.clone_into(&mut sale.provider_id);
+    }
+    let is_same = provider_id.is_empty() || provider_id == sale.provider_id;
+    require(is_same, "provider_id", "differs from the recorded one")?;
+    if fee_minor > 0 {
+        sale.provider_fee_minor = fee_minor;
+    }
+    Ok(())
+}
+
+fn in_state(field: &'static str, sale: &Sale) -> Rejection {
+    let state = state_name(sale.state());
+    invalid(field, format!("sale {} is {state}", sale.id))
+}

@@ -1,0 +1,232 @@
+//! Whether the pool buys an address's balance now, and for how much.
+
+use std::collections::BTreeSet;
+
+use raftpool_proto::ledger::payout::End;
+
+use super::settings::{fee_minor, is_offered};
+use super::{Destination, fiat_decimals};
+use crate::arithmetic::{WHOLE_BPS, basis_points};
+use crate::command::GatewaySettings;
+use crate::key;
+use crate::price::NANO;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::users::pending_until_ms;
+
+/// No sale is reserved while so many are open.
+pub const OPEN_SALES_MAX: usize = 256;
+
+/// What a sale would consist of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Quote {
+    /// The coins that leave the balance.
+    pub amount_atomic: u64,
+    /// The price before the spread.
+    pub price_nano: u64,
+    /// What the pool keeps.
+    pub fee_minor: u64,
+    /// What the miner receives.
+    pub net_minor: u64,
+}
+
+/// Why an address has no sale now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum NoSale {
+    /// It is paid on chain.
+    #[error("the address has no payment destination")]
+    NoDestination,
+    /// It is paid on chain.
+    #[error("the pool does not offer the destination's provider")]
+    NotOffered,
+    /// It is paid on chain until the delay ends.
+    #[error("the destination is still in its waiting period")]
+    Pending,
+    /// The gateway or all payouts are paused.
+    #[error("payments are paused")]
+    Paused,
+    /// An operator has put it on hold.
+    #[error("the address is on hold")]
+    Held,
+    /// It has an open sale, or an abandoned payout that may still execute.
+    #[error("an earlier payment to the address is not final")]
+    Open,
+    /// Its last sale was returned less than a day ago, or too many sales are open.
+    #[error("the next sale is not due yet")]
+    Waiting,
+    /// No price in the gateway's currency is valid.
+    #[error("there is no current price")]
+    NoPrice,
+    /// What is left of the day's limit is below the minimum.
+    #[error("the pool's daily limit has been reached")]
+    DailyLimit,
+    /// The balance is below the minimum, or below the miner's own threshold.
+    #[error("the balance is below the minimum")]
+    BelowMinimum,
+}
+
+impl NoSale {
+    /// Its name in the API.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::NoDestination => "no_destination",
+            Self::NotOffered => "not_offered",
+            Self::Pending => "pending",
+            Self::Paused => "paused",
+            Self::Held => "held",
+            Self::Open => "open",
+            Self::Waiting => "waiting",
+            Self::NoPrice => "no_price",
+            Self::DailyLimit => "daily_limit",
+            Self::BelowMinimum => "below_minimum",
+        }
+    }
+}
+
+/// What the quotes of all addresses share at one moment.
+struct Market {
+    now_ms: u64,
+    terms: GatewaySettings,
+    one_atomic: u64,
+    price_nano: Option<u64>,
+    left_today_minor: u64,
+    is_full: bool,
+    /// Addresses with a payment that is not final.
+    unsettled: BTreeSet<String>,
+}
+
+impl Market {
+    /// The price after the spread is rounded down to a billionth, and the balance's value down to a
+    /// minor unit. Only the coins that this value takes are sold, rounded up to an atomic unit, so the
+    /// fraction of a minor unit stays in the balance.
+    fn quote(&self, balance_atomic: u64, max_minor: u64) -> Result<Quote, NoSale> {
+        let terms = &self.terms;
+        let price_nano = self.price_nano.ok_or(NoSale::NoPrice)?;
+        if self.left_today_minor < terms.min_minor {
+            return Err(NoSale::DailyLimit);
+        }
+        let kept_bps = WHOLE_BPS.saturating_sub(terms.spread_bps);
+        let rate = u128::from(basis_points(price_nano, kept_bps));
+        let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&terms.currency));
+        let scale = u128::from(self.one_atomic) * u128::from(nano_per_minor);
+        let value = u128::from(balance_atomic) * rate / scale;
+        let limit_minor = max_minor.min(self.left_today_minor);
+        let gross_minor = u64::try_from(value).unwrap_or(u64::MAX).min(limit_minor);
+        let fee_minor = fee_minor(terms, gross_minor);
+        if gross_minor < terms.min_minor || gross_minor <= fee_minor {
+            return Err(NoSale::BelowMinimum);
+        }
+        let amount = (u128::from(gross_minor) * scale).div_ceil(rate);
+        Ok(Quote {
+            amount_atomic: u64::try_from(amount).unwrap_or(balance_atomic),
+            price_nano,
+            fee_minor,
+            net_minor: gross_minor - fee_minor,
+        })
+    }
+}
+
+/// Quotes. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// What a `ReserveSale` for an address would reserve at this time.
+    pub fn sale_quote(&self, miner: &str, now_ms: u64) -> ViewResult<Result<Quote, NoSale>> {
+        match self.destination(miner)? {
+            Some((_, destination)) => self.quote_in(&self.market(now_ms)?, miner, &destination),
+            None => Ok(Err(NoSale::NoDestination)),
+        }
+    }
+
+    /// The addresses for which a sale can be reserved. Those whose last sale is oldest come first, so
+    /// that the daily limit starves nobody.
+    pub fn sales_due(&self, now_ms: u64, limit: usize) -> ViewResult<Vec<String>> {
+        if self.gateway_settings()?.providers.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (market, mut due) = (self.market(now_ms)?, Vec::new());
+        for miner in self.addresses_with_destination()? {
+            // Spares reading the account for most addresses.
+            let record = self.load(key::miner(&miner))?.unwrap_or_default();
+            if market.quote(record.balance_atomic, u64::MAX).is_ok()
+                && let Some((_, destination)) = self.destination(&miner)?
+                && self.quote_in(&market, &miner, &destination)?.is_ok()
+            {
+                due.push((destination.next_sale_ms, miner));
+            }
+        }
+        due.sort();
+        Ok(due.into_iter().take(limit).map(|it| it.1).collect())
+    }
+
+    fn quote_in(
+        &self,
+        market: &Market,
+        miner: &str,
+        destination: &Destination,
+    ) -> ViewResult<Result<Quote, NoSale>> {
+        let (terms, now_ms, provider) = (&market.terms, market.now_ms, destination.provider());
+        let obstacles = [
+            (!is_offered(terms, provider), NoSale::NotOffered),
+            (
+                pending_until_ms(destination.pending, now_ms).is_some(),
+                NoSale::Pending,
+            ),
+            (self.are_sales_paused(provider)?, NoSale::Paused),
+            (self.load(key::hold(miner))?.is_some(), NoSale::Held),
+            (market.unsettled.contains(miner), NoSale::Open),
+            (
+                market.is_full || now_ms < destination.next_sale_ms,
+                NoSale::Waiting,
+            ),
+        ];
+        if let Some((_, why)) = obstacles.into_iter().find(|it| it.0) {
+            return Ok(Err(why));
+        }
+        let record = self.load(key::miner(miner))?.unwrap_or_default();
+        if record.balance_atomic < record.payable_from_atomic {
+            return Ok(Err(NoSale::BelowMinimum));
+        }
+        let max_minor = match destination.has_been_paid {
+            true => terms.max_minor,
+            false => terms.first_max_minor,
+        };
+        Ok(market.quote(record.balance_atomic, max_minor))
+    }
+
+    fn market(&self, now_ms: u64) -> ViewResult<Market> {
+        let now_ms = now_ms.max(self.time_ms()?);
+        let (terms, open) = (self.gateway_settings()?, self.open_sales()?);
+        let price = self.current_price(now_ms)?;
+        let price = price.filter(|it| it.currency == terms.currency);
+        let taken_minor = self.sales_taken_minor(now_ms)?;
+        let is_full = open.len() >= OPEN_SALES_MAX;
+        let mut unsettled = self.payees_of_executable_payouts()?;
+        unsettled.extend(open.into_iter().map(|sale| sale.miner));
+        Ok(Market {
+            now_ms,
+            one_atomic: self.currency()?.one_atomic(),
+            price_nano: price.map(|it| it.price_nano),
+            left_today_minor: terms.daily_limit_minor.saturating_sub(taken_minor),
+            is_full,
+            unsettled,
+            terms,
+        })
+    }
+
+    /// An abandoned payout's amounts are back in the balances. Another payout excludes it by using the
+    /// same nonce or anchor; a sale cannot.
+    fn payees_of_executable_payouts(&self) -> ViewResult<BTreeSet<String>> {
+        let head = self.load(key::payout_head())?.unwrap_or_default();
+        let mut payees = BTreeSet::new();
+        for id in self.abandoned_payout_ids()? {
+            let payout = self.load(key::payout(id))?.unwrap_or_default();
+            let keeps_nonce = matches!(&payout.end, Some(End::Abandoned(end)) if end.keeps_nonce);
+            let is_executable = match payout.inputs.is_empty() {
+                true => keeps_nonce && payout.nonce >= head.nonce_floor,
+                false => head.executable_abandoned_ids.contains(&id),
+            };
+            if is_executable {
+                payees.extend(payout.payees.into_iter().map(|payee| payee.address));
+            }
+        }
+        Ok(payees)
+    }
+}

@@ -1,0 +1,91 @@
+//! Reserving a sale, and approving it by the rules of payouts.
+
+use super::idempotency::new_key;
+use super::transition::{enter, find, register, save};
+use super::{NoSale, Sale, describe, record_audit};
+use crate::Outcome;
+use crate::check::{check_reason, invalid};
+use crate::command::{ApproveSale, ReserveSale, SaleState, Settings};
+use crate::draft::Draft;
+use crate::payouts::{approval, check_term};
+use crate::quota::DAY_MS;
+use crate::stop::Stop;
+use crate::users::check::require;
+
+/// How long the pool is bound by a sale's price while nothing has been sent.
+const VALID_MS: u64 = DAY_MS;
+
+pub(crate) fn reserve(
+    ledger: &mut Draft<'_>,
+    settings: &Settings,
+    command: &ReserveSale,
+) -> Result<Outcome, Stop> {
+    check_term(ledger, command.term)?;
+    let (id, miner, now_ms) = (command.sale_id, &command.miner, ledger.time_ms);
+    let view = ledger.view();
+    if view.sale(id)?.is_some_and(|known| known.miner == *miner) {
+        return Ok(Outcome::Done);
+    }
+    require(id == view.next_sale_id()?, "sale_id", "is not the next ID")?;
+    let rejection = |why: NoSale| invalid("miner", why.to_string());
+    let quote = view.sale_quote(miner, now_ms)?.map_err(rejection)?;
+    let found = view.destination(miner)?;
+    let (user_id, destination) = found.ok_or_else(|| rejection(NoSale::NoDestination))?;
+    let terms = view.gateway_settings()?;
+    // A sale must not be a way around the approval limit of payouts.
+    let needs_approval = quote.net_minor + quote.fee_minor > terms.approval_above_minor
+        || approval::decide(ledger, settings, quote.amount_atomic)?;
+    let mut sale = Sale {
+        id,
+        miner: miner.clone(),
+        provider: destination.provider,
+        user_id,
+        destination_id: destination.id,
+        sealed_destination: destination.sealed,
+        amount_atomic: quote.amount_atomic,
+        currency: terms.currency,
+        price_nano: quote.price_nano,
+        spread_bps: terms.spread_bps,
+        fee_minor: quote.fee_minor,
+        net_minor: quote.net_minor,
+        reserved_at_ms: now_ms,
+        expires_at_ms: now_ms.saturating_add(VALID_MS),
+        needs_approval,
+        needs_two_approvals: needs_approval && settings.payout_two_approvals,
+        ..Sale::default()
+    };
+    sale.key = new_key(ledger, settings, &sale)?;
+    register(ledger, &sale)?;
+    enter(ledger, &mut sale, SaleState::Reserved, "", false)?;
+    Ok(Outcome::Done)
+}
+
+pub(crate) fn approve(ledger: &mut Draft<'_>, command: &ApproveSale) -> Result<Outcome, Stop> {
+    check_reason(&command.reason)?;
+    let mut sale = find(ledger, command.sale_id)?;
+    let is_waiting = sale.state() == SaleState::Reserved && ledger.time_ms < sale.expires_at_ms;
+    require(
+        sale.needs_approval && (is_waiting || sale.approval.is_some()),
+        "sale_id",
+        "the sale is not awaiting approval",
+    )?;
+    let places = (&mut sale.first_approval, &mut sale.approval);
+    if approval::give(ledger, sale.needs_two_approvals, places, &command.reason)? {
+        save(ledger, &sale)?;
+        let summary = format!("{} approved", describe(&sale));
+        record_audit(ledger, "approve_sale", summary, &command.reason)?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Takes an operator's approval off the sales that have not been sent.
+pub(crate) fn withdraw_approvals(ledger: &mut Draft<'_>, name: &str) -> Result<(), Stop> {
+    let open = ledger.view().open_sales()?;
+    for mut sale in open {
+        if sale.state() == SaleState::Reserved {
+            approval::take_off((&mut sale.first_approval, &mut sale.approval), name);
+            save(ledger, &sale)?;
+        }
+    }
+    Ok(())
+}

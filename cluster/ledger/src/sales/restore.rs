@@ -1,0 +1,142 @@
+//! Sales in a restored ledger, and those that it has lost.
+//!
+//! A sale that was open in the backup is never sent again: it may have been returned since, and its coins
+//! paid in another way. A lost sale is charged to the miner, with debt if the balance does not cover it.
+//! Credits that the restored ledger repeats repay that debt, in whichever order they come.
+
+use super::gateway::require_reconciliation;
+use super::idempotency::amount_of;
+use super::progress::learn;
+use super::settings::is_offered;
+use super::transition::{enter, register, save};
+use super::{PROVIDERS, Sale, describe, destination, known_provider, record_audit, state_name};
+use crate::check::{check_address, check_reason, invalid};
+use crate::command::{RecordSale, SaleState, Settings};
+use crate::draft::Draft;
+use crate::price::is_currency;
+use crate::stop::Stop;
+use crate::users::check::require;
+use crate::{Outcome, key};
+
+/// A bound on the record of open sales, to which recorded sales add.
+const OPEN_WITH_RECORDED_MAX: usize = 4_096;
+
+/// Changes nothing in a coin that has never had a gateway.
+pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) -> Result<(), Stop> {
+    let (terms, open) = (
+        ledger.view().gateway_settings()?,
+        ledger.view().open_sales()?,
+    );
+    for provider in PROVIDERS {
+        if is_offered(&terms, provider) || ledger.get(&key::gateway_of(provider))?.is_some() {
+            let own = open.iter().filter(|sale| sale.provider() == provider);
+            let since_ms = own
+                .map(|it| it.reserved_at_ms)
+                .fold(kept_until_ms, u64::min);
+            require_reconciliation(ledger, provider, since_ms, reason)?;
+        }
+    }
+    for mut sale in open {
+        sale.is_restored = true;
+        if matches!(sale.state(), SaleState::Reserved | SaleState::Sending) {
+            let reason = "it was open when the ledger was restored";
+            enter(ledger, &mut sale, SaleState::Unknown, reason, false)?;
+        } else {
+            save(ledger, &sale)?;
+        }
+    }
+    destination::drop_pending(ledger, kept_until_ms)
+}
+
+pub(crate) fn record(
+    ledger: &mut Draft<'_>,
+    settings: &Settings,
+    command: &RecordSale,
+) -> Result<Outcome, Stop> {
+    check(ledger, command)?;
+    let Some(amount_atomic) = amount_of(&command.key, settings, &command.miner) else {
+        return Err(invalid("key", "is not a key of this pool for this address").into());
+    };
+    let known = ledger.view().sale_by_key(&command.key)?;
+    let mut sale = match known {
+        Some(sale) => sale,
+        None => lost_sale(ledger, command, amount_atomic)?,
+    };
+    require(
+        (sale.provider, sale.net_minor) == (command.provider, command.net_minor)
+            && sale.currency == command.currency,
+        "key",
+        "belongs to a sale with another provider or amount",
+    )?;
+    learn(&mut sale, &command.provider_id, command.provider_fee_minor)?;
+    let is_undecided = matches!(sale.state(), SaleState::Unspecified | SaleState::Unknown);
+    if !is_undecided || !sale.is_restored {
+        return Ok(Outcome::Done);
+    }
+    enter(ledger, &mut sale, command.state(), &command.reason, false)?;
+    let state = state_name(command.state());
+    let summary = format!("{} recorded as {state}", describe(&sale));
+    record_audit(ledger, "record_sale", summary, &command.reason)?;
+    Ok(Outcome::Done)
+}
+
+fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), Stop> {
+    use SaleState::{Paid, Returned, Sent};
+    check_reason(&command.reason)?;
+    check_address(ledger, "miner", &command.miner)?;
+    let gateway = ledger.view().gateway(known_provider(command.provider)?)?;
+    let open = ledger.view().sales_head()?.open_ids.len();
+    for (is_valid, field, problem) in [
+        (gateway.is_paused, "provider", "must be paused first"),
+        (
+            is_currency(&command.currency),
+            "currency",
+            "must be a three-letter code",
+        ),
+        (command.net_minor > 0, "net_minor", "must be above 0"),
+        (
+            !command.provider_id.is_empty(),
+            "provider_id",
+            "must not be empty",
+        ),
+        (
+            matches!(command.state(), Sent | Paid | Returned),
+            "state",
+            "must be sent, paid or returned",
+        ),
+        (
+            command.state() != Sent || open < OPEN_WITH_RECORDED_MAX,
+            "state",
+            "too many sales are open: try again when some have ended",
+        ),
+    ] {
+        require(is_valid, field, problem)?;
+    }
+    Ok(())
+}
+
+/// The sale's price and fee are not known. It has a seller only if the backup has the destination.
+fn lost_sale(
+    ledger: &mut Draft<'_>,
+    command: &RecordSale,
+    amount_atomic: u64,
+) -> Result<Sale, Stop> {
+    let view = ledger.view();
+    let seller = view.destination(&command.miner)?;
+    let seller = seller.filter(|it| it.1.provider == command.provider);
+    let sale = Sale {
+        id: view.next_sale_id()?,
+        miner: command.miner.clone(),
+        provider: command.provider,
+        key: command.key.clone(),
+        user_id: seller.map_or(0, |it| it.0),
+        amount_atomic,
+        currency: command.currency.clone(),
+        net_minor: command.net_minor,
+        reserved_at_ms: command.created_at_ms.min(ledger.time_ms),
+        is_restored: true,
+        ..Sale::default()
+    };
+    register(ledger, &sale)?;
+    Ok(sale)
+}

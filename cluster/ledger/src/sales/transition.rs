@@ -1,0 +1,208 @@
+//! The one place that changes a sale's state, and with it the accounts, indexes and notifications.
+
+use raftpool_proto::ledger::{EntryKind, Reference};
+
+use super::{Sale, destination, fiat_text, is_open};
+use crate::accounts::funds::room_atomic;
+use crate::arithmetic::{add, take};
+use crate::check::{REASON_BYTES_MAX, invalid};
+use crate::command::{Account, Fact, NoticeKind, SaleState};
+use crate::draft::Draft;
+use crate::incentives::day_of;
+use crate::journal::Subject;
+use crate::key;
+use crate::notices::events::about;
+use crate::notices::outbox::tell;
+use crate::payouts::fee_budget::SOURCES;
+use crate::payouts::recovery;
+use crate::stop::Stop;
+use crate::users::check::require;
+use crate::users::store::{recount_sealed, sealing_key};
+
+pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
+    let missing = || invalid("sale_id", format!("sale {id} does not exist"));
+    Ok(ledger.view().sale(id)?.ok_or_else(missing)?)
+}
+
+/// Writes a sale, and keeps count of the keys that are needed to open destinations.
+pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+    let before = ledger.get_or_default(&key::sale(sale.id))?;
+    let keys = |it: &Sale| Vec::from_iter(sealing_key(&it.sealed_destination));
+    recount_sealed(ledger, &keys(&before), &keys(sale))?;
+    ledger.put(key::sale(sale.id), sale);
+    Ok(())
+}
+
+/// Indexes a sale that has the next ID and no state yet, and counts it against the daily limit.
+pub(super) fn register(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+    let reference = Reference { number: sale.id };
+    ledger.put(key::sale_key(&sale.key), &reference);
+    ledger.put(key::miner_sale(&sale.miner, sale.id), &reference);
+    // A restore must find a provider that is no longer offered.
+    ledger.change(key::gateway_of(sale.provider()), |_| Ok(()))?;
+    let mut head = ledger.view().sales_head()?;
+    head.last_id = sale.id;
+    let day = day_of(sale.reserved_at_ms);
+    if day > head.day {
+        (head.day, head.day_minor) = (day, 0);
+    }
+    if day == head.day {
+        let gross_minor = sale.net_minor.saturating_add(sale.fee_minor);
+        head.day_minor = head.day_minor.saturating_add(gross_minor);
+    }
+    ledger.put(key::sales_head(), &head);
+    Ok(())
+}
+
+/// The miner's account that holds a sale's coins.
+fn account_of(sale: &Sale) -> Account {
+    match sale.state() {
+        _ if is_open(sale) => Account::Selling,
+        SaleState::Paid => Account::Sold,
+        _ => Account::Mature,
+    }
+}
+
+/// Puts a sale into a state and saves it. The caller has checked that the transition is allowed.
+pub(super) fn enter(
+    ledger: &mut Draft<'_>,
+    sale: &mut Sale,
+    state: SaleState,
+    reason: &str,
+    is_destination_at_fault: bool,
+) -> Result<(), Stop> {
+    let from = account_of(sale);
+    sale.set_state(state);
+    sale.changed_at_ms = ledger.time_ms;
+    reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].clone_into(&mut sale.reason);
+    let to = account_of(sale);
+    if from != to {
+        move_coins(ledger, sale, from, to)?;
+        update_open(ledger, sale, from, to)?;
+    }
+    if to == Account::Sold {
+        sale.paid_at_ms = ledger.time_ms;
+    }
+    if to != Account::Selling {
+        sale.sealed_destination.clear();
+        // The audit log keeps them.
+        for approval in sale.approval.iter_mut().chain(&mut sale.first_approval) {
+            approval.reason.clear();
+        }
+    }
+    if from != to && to != Account::Selling {
+        destination::note_result(ledger, sale, is_destination_at_fault)?;
+        notify(ledger, sale)?;
+    }
+    save(ledger, sale)
+}
+
+fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -> Result<(), Stop> {
+    let amount_atomic = sale.amount_atomic;
+    let kind = match to {
+        Account::Selling => EntryKind::SaleReserved,
+        Account::Sold => EntryKind::SalePaid,
+        _ => EntryKind::SaleReturned,
+    };
+    ledger.begin_entry(kind, Subject::Pool, &format!("sale {}", sale.id));
+    let mut open = ledger.open_miner(&sale.miner)?;
+    if from == Account::Mature {
+        check_room(ledger, amount_atomic)?;
+        ledger.lend_up_to(&mut open, amount_atomic)?;
+    }
+    ledger.transfer_of(&mut open, from, to, amount_atomic)?;
+    if to == Account::Sold {
+        ledger.transfer(Account::Exchanged, Account::Bought, amount_atomic)?;
+    }
+    if from == Account::Sold {
+        undo_purchase(ledger, amount_atomic)?;
+    }
+    // The lost period may have had the same return, and a payout of these coins after it.
+    if to == Account::Mature
+        && (sale.is_restored || ledger.view().gateway(sale.provider())?.must_reconcile)
+    {
+        recovery::offset(ledger, &mut open, amount_atomic)?;
+    }
+    ledger.close_miner(open)
+}
+
+/// Keeps every account within the maximum supply, and so within its type.
+fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
+    let mut left_atomic = room_atomic(ledger)?;
+    for account in [Account::Exchanged, Account::Selling, Account::Debt] {
+        left_atomic = left_atomic.saturating_sub(ledger.account(account)?);
+    }
+    let fits = amount_atomic <= left_atomic;
+    Ok(require(
+        fits,
+        "amount_atomic",
+        "exceeds the maximum supply",
+    )?)
+}
+
+/// If the pool has withdrawn what it bought, its fees replace it. The rest is an uncovered loss.
+fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
+    let mut left_atomic = amount_atomic;
+    for source in [Account::Bought].into_iter().chain(SOURCES) {
+        let part_atomic = ledger.account(source)?.min(left_atomic);
+        ledger.transfer(source, Account::Exchanged, part_atomic)?;
+        left_atomic -= part_atomic;
+    }
+    let fits = left_atomic <= room_atomic(ledger)?;
+    require(fits, "amount_atomic", "exceeds the maximum supply")?;
+    ledger.transfer(Account::Reconciled, Account::Exchanged, left_atomic)
+}
+
+fn update_open(
+    ledger: &mut Draft<'_>,
+    sale: &Sale,
+    from: Account,
+    to: Account,
+) -> Result<(), Stop> {
+    ledger.change(key::sales_head(), |head| {
+        if to == Account::Selling {
+            head.open_ids.push(sale.id);
+            head.open_atomic = add(head.open_atomic, sale.amount_atomic, "open sales")?;
+        } else if from == Account::Selling {
+            head.open_ids.retain(|id| *id != sale.id);
+            head.open_atomic = take(head.open_atomic, sale.amount_atomic, "open sales")?;
+        }
+        Ok(())
+    })
+}
+
+/// Only the seller is notified: followers of the address must not learn the provider or the amount.
+fn notify(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+    let Some(user) = ledger.view().user(sale.user_id)? else {
+        return Ok(());
+    };
+    let kind = match sale.state() {
+        SaleState::Paid => NoticeKind::PayoutSent,
+        _ => NoticeKind::PayoutFailed,
+    };
+    let fact = Fact {
+        number: sale.id,
+        text: fiat_text(sale.net_minor, &sale.currency),
+        provider: sale.provider,
+        coin: ledger.coin.id.field(),
+        ..about(kind, &sale.miner, sale.amount_atomic)
+    };
+    tell(ledger, &user, fact)
+}
+
+/// Replaces a sealed destination in a user's open sales of this coin.
+pub(crate) fn reseal(
+    ledger: &mut Draft<'_>,
+    user_id: u64,
+    before: &[u8],
+    after: &[u8],
+) -> Result<(), Stop> {
+    let open = ledger.view().open_sales()?;
+    for mut sale in open {
+        if sale.user_id == user_id && sale.sealed_destination == before {
+            sale.sealed_destination = after.to_vec();
+            save(ledger, &sale)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! Sales against the accounts, the miners and their indexes.
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger as row;
+
+use super::is_open;
+use crate::command::{Account, SaleState};
+use crate::invariant::amount;
+use crate::reader::LedgerView;
+use crate::record::text;
+use crate::scan::Scan;
+use crate::users::store::sealing_key;
+use crate::{StateError, key};
+
+pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
+    let head = scan.load(key::sales_head())?;
+    let (mut count, mut open_ids, mut wanted) = (0_u64, Vec::new(), Vec::new());
+    let mut found = BTreeMap::<String, (i128, i128)>::new();
+    scan.each(key::sales_below(None), |_, sale| {
+        count += 1;
+        wanted.push((key::sale_key(&sale.key), sale.id));
+        wanted.push((key::miner_sale(&sale.miner, sale.id), sale.id));
+        let amount_atomic = i128::from(sale.amount_atomic);
+        if is_open(&sale) {
+            open_ids.push(sale.id);
+            found.entry(sale.miner).or_default().0 += amount_atomic;
+        } else if sale.state() == SaleState::Paid {
+            found.entry(sale.miner).or_default().1 += amount_atomic;
+        }
+        Ok(())
+    })?;
+    scan.check_equal("L10", || "number of sales".into(), head.last_id, count);
+    scan.check_equal("L10", || "open sales".into(), head.open_ids, open_ids);
+    let selling: i128 = found.values().map(|it| it.0).sum();
+    let sold: i128 = found.values().map(|it| it.1).sum();
+    for (what, kept, sum) in [
+        ("coins of open sales", i128::from(head.open_atomic), selling),
+        ("selling", amount(accounts, Account::Selling), selling),
+        ("sold", amount(accounts, Account::Sold), sold),
+        ("exchanged", amount(accounts, Account::Exchanged), -sold),
+    ] {
+        scan.check_equal("L5", || what.into(), kept, sum);
+    }
+    let mut kept = BTreeMap::<String, (i128, i128)>::new();
+    scan.each(key::miners_after(None), |address, miner| {
+        if miner.selling_atomic > 0 || miner.sold_atomic > 0 {
+            let own = (miner.selling_atomic.into(), miner.sold_atomic.into());
+            kept.insert(text(key::text_after_kind(address))?, own);
+        }
+        Ok(())
+    })?;
+    scan.check_equal("L7", || "selling and sold by miner".into(), kept, found);
+    scan.check_indexes(key::sale_indexes(), wanted)
+}
+
+/// The keys under which the open sales of all coins are sealed.
+pub(crate) fn sealing_keys(view: &LedgerView<'_>) -> Result<Vec<u32>, StateError> {
+    let mut keys = Vec::new();
+    for coin in view.coins()? {
+        view.in_coin(coin.params.id, |view| -> Result<(), StateError> {
+            for id in view.sales_head()?.open_ids {
+                let sale = view.sale(id)?.unwrap_or_default();
+                keys.extend(sealing_key(&sale.sealed_destination));
+            }
+            Ok(())
+        })?;
+    }
+    Ok(keys)
+}

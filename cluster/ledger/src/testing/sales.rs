@@ -1,0 +1,148 @@
+//! Commands of sales as tests need them. The term is 1.
+
+use super::as_user;
+use crate::command::by_user::Change;
+use crate::command::command::Body;
+use crate::command::*;
+
+/// Both providers in USD: a spread of 2%, a fee of 0.25 plus 1%, sales of 5 to 500 (the first one 20),
+/// 2,000 a day, and approval above 100.
+pub fn sample_gateway() -> GatewaySettings {
+    GatewaySettings {
+        providers: vec![Provider::Paypal.into(), Provider::Stripe.into()],
+        currency: "USD".into(),
+        spread_bps: 200,
+        fee_bps: 100,
+        fee_minor: 25,
+        min_minor: 500,
+        max_minor: 50_000,
+        first_max_minor: 2_000,
+        daily_limit_minor: 200_000,
+        approval_above_minor: 10_000,
+    }
+}
+
+/// A manual price that lasts 30 days.
+pub fn sample_price(currency: &str, price_nano: u64, set_at_ms: u64) -> Body {
+    Body::SetPrice(SetPrice {
+        action: PriceAction::Override.into(),
+        price: Some(Price {
+            currency: currency.into(),
+            price_nano,
+            set_at_ms,
+            expires_at_ms: set_at_ms + crate::price::LIFETIME_MS_MAX,
+        }),
+        reason: "test".into(),
+    })
+}
+
+/// A destination that looks sealed with key 1, and opens to nothing.
+pub fn sample_destination(session: &str, miner: &str, provider: Provider, id: u64) -> Body {
+    let destination = SetDestination {
+        miner: miner.into(),
+        provider: provider.into(),
+        sealed: b"\0\0\0\x01destination".to_vec(),
+        destination_id: id,
+    };
+    as_user(session, Change::SetDestination(destination))
+}
+
+/// Ends the delay of a destination.
+pub fn confirm_destination(miner: &str, destination_id: u64) -> Body {
+    Body::ConfirmDestination(ConfirmDestination {
+        miner: miner.into(),
+        destination_id,
+        reason: "test".into(),
+    })
+}
+
+/// Reserves a sale.
+pub fn reserve_sale(sale_id: u64, miner: &str) -> Body {
+    Body::ReserveSale(ReserveSale {
+        term: 1,
+        sale_id,
+        miner: miner.into(),
+    })
+}
+
+/// Approves a sale.
+pub fn approve_sale(sale_id: u64) -> Body {
+    let reason = "test".into();
+    Body::ApproveSale(ApproveSale { sale_id, reason })
+}
+
+/// Announces a call to the provider.
+pub fn attempt_sale(sale_id: u64, attempt: u32) -> Body {
+    Body::AttemptSale(AttemptSale {
+        term: 1,
+        sale_id,
+        attempt,
+    })
+}
+
+/// A result for the provider's payment `P`. A failure counts against the destination.
+pub fn note_sale(sale_id: u64, result: SaleResult) -> Body {
+    Body::NoteSale(NoteSale {
+        term: 1,
+        sale_id,
+        result: result.into(),
+        provider_id: "P".into(),
+        is_destination_at_fault: result == SaleResult::Failed,
+        ..NoteSale::default()
+    })
+}
+
+/// An operator's decision.
+pub fn resolve_sale(sale_id: u64, from: SaleState, to: SaleState) -> Body {
+    Body::ResolveSale(ResolveSale {
+        sale_id,
+        from: from.into(),
+        to: to.into(),
+        provider_id: String::new(),
+        reason: "test".into(),
+    })
+}
+
+/// Records a sale as the provider would list it, as payment `P`.
+pub fn record_sale(sale: &crate::sales::Sale, state: SaleState) -> Body {
+    Body::RecordSale(RecordSale {
+        provider: sale.provider,
+        key: sale.key.clone(),
+        miner: sale.miner.clone(),
+        currency: sale.currency.clone(),
+        net_minor: sale.net_minor,
+        provider_id: "P".into(),
+        provider_fee_minor: 0,
+        state: state.into(),
+        created_at_ms: sale.reserved_at_ms,
+        reason: "test".into(),
+    })
+}
+
+/// Pauses or resumes a provider.
+pub fn pause_gateway(provider: Provider, paused: bool) -> Body {
+    Body::PauseGateway(PauseGateway {
+        provider: provider.into(),
+        paused,
+        until_reconciled: false,
+        reason: "test".into(),
+    })
+}
+
+/// A reconciliation of everything up to a time.
+pub fn reconcile_gateway(provider: Provider, until_ms: u64, differences: &[&str]) -> Body {
+    Body::ReconcileGateway(ReconcileGateway {
+        provider: provider.into(),
+        until_ms,
+        differences: differences.iter().map(|it| (*it).to_owned()).collect(),
+        ..ReconcileGateway::default()
+    })
+}
+
+/// Lets on-chain payouts resume without a provider's reconciliation.
+pub fn waive_reconciliation(provider: Provider) -> Body {
+    Body::WaiveReconciliation(WaiveReconciliation {
+        provider: provider.into(),
+        reason: "test".into(),
+    })
+}

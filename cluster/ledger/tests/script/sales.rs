@@ -1,0 +1,82 @@
+//! The words of the stories about sales.
+//!
+//! `gateway CURRENCY` offers the sample terms, `price CURRENCY NANO` sets the price, and
+//! `destination MINER` gives an address that account 1 owns a PayPal destination. `sell MINER`, `attempt N`,
+//! `note RESULT` and `resolve FROM TO` take the sale as `id=`.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    CredentialKind, GatewaySettings, Provider, SaleResult, SaleState, Settings,
+};
+use raftpool_ledger::sales::{fiat_text, state_name};
+use raftpool_ledger::testing::*;
+use raftpool_ledger::view::LedgerView;
+
+use super::{Result, Words, World, number};
+
+impl World {
+    pub(super) fn sale_command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
+        let (id, first) = (words.number("id", 1)?, words.name(0)?);
+        Ok(match verb {
+            "gateway" => {
+                let terms = GatewaySettings {
+                    currency: first.into(),
+                    ..sample_gateway()
+                };
+                change_settings(Settings {
+                    gateway: Some(terms.into()),
+                    ..sample_settings()
+                })
+            }
+            "price" => sample_price(first, number(words.name(1)?)?, self.now_ms),
+            "destination" => {
+                let (printed, id) = (self.output.len(), self.entry.index);
+                let session = format!("sale {id}");
+                self.apply(verb, log_in(1, CredentialKind::Session, &session));
+                self.output.truncate(printed);
+                sample_destination(&session, first, Provider::Paypal, id)
+            }
+            "sell" => reserve_sale(id, first),
+            "attempt" => attempt_sale(id, number(first)? as u32),
+            "note" => {
+                let name = format!("SALE_RESULT_{}", first.to_uppercase());
+                note_sale(
+                    id,
+                    SaleResult::from_str_name(&name).ok_or("no such result")?,
+                )
+            }
+            _ => resolve_sale(id, state(first)?, state(words.name(1)?)?),
+        })
+    }
+}
+
+fn state(name: &str) -> Result<SaleState> {
+    let name = format!("SALE_STATE_{}", name.to_uppercase());
+    Ok(SaleState::from_str_name(&name).ok_or("no such state")?)
+}
+
+/// Every sale, and the accounts that sales change.
+pub(super) fn show(view: &LedgerView<'_>) -> String {
+    let mut lines = Vec::new();
+    for sale in view.sales(None, 100).unwrap().into_iter().rev() {
+        lines.push(format!(
+            "sale {}: {}, {} for {} and a fee of {}",
+            sale.id,
+            state_name(sale.state()),
+            sale.amount_atomic,
+            fiat_text(sale.net_minor, &sale.currency),
+            fiat_text(sale.fee_minor, &sale.currency),
+        ));
+    }
+    let all = view.accounts().unwrap();
+    lines.push(format!(
+        "balances {}, selling {}, sold {}, bought {}, debt {}, owed {}",
+        all.balances_atomic,
+        all.selling_atomic,
+        all.sold_atomic,
+        all.bought_atomic,
+        all.debt_atomic,
+        all.owed_atomic(),
+    ));
+    lines.join("\n")
+}

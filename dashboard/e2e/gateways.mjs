@@ -1,0 +1,89 @@
+// From choosing PayPal to the receipt, against the demo's fake provider.
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { after, before, test } from "node:test";
+import { violations } from "./look.mjs";
+import { button, field, link, register, visit } from "./person.mjs";
+import { json, startMiner, startWallet, until } from "./pool.mjs";
+import { offerWallet, signWith } from "./wallet.mjs";
+
+const EMAIL = "seller@example.org";
+const SETTINGS = `
+[settings.gateway]
+providers = ["paypal"]
+fee_minor = 25
+approval_above_minor = 10000
+`;
+
+export function gatewayTests(world) {
+  let wallet;
+  before(async () => {
+    await world.replacePool(["--gateway"]);
+    await until("all nodes", () => world.pool.areReady([1, 2, 3]), 180_000);
+    wallet = await startWallet(world.pool, "seller");
+    await offerPayPal(world, wallet);
+  });
+  after(() => wallet?.stop());
+  test("a miner chooses PayPal and gets a receipt", () =>
+    visit(
+      world,
+      function sale(page) {
+        return sell(page, world, wallet);
+      },
+      { view: "phone" },
+    ));
+}
+
+async function offerPayPal({ pool }, { address }) {
+  const isKnown = () => json(`${pool.api(1)}/api/v1/miners/${address}`);
+  await until("a share", isKnown, 120_000).finally(startMiner(pool.stratum(2), address, "rig"));
+  const file = `${pool.config(1)}.gateway`;
+  writeFileSync(file, readFileSync(pool.config(1), "utf8") + SETTINGS);
+  const operate = (noun, verb, ...rest) => pool.run([noun, verb, file, ...rest, "--reason=test"]);
+  await Promise.all([operate("pool", "apply", "--yes"), operate("price", "set", "100")]);
+}
+
+async function sell(page, world, wallet) {
+  const { pool } = world;
+  const fact = (name) => page.locator(`dt:text-is("${name}") + dd`).textContent();
+  await offerWallet(page, signWith(wallet));
+  await register(page, world, "seller", wallet.address);
+  await page.getByRole("button", { name: "Prove ownership" }).click();
+  await button(page, "Get message to sign").click();
+  await button(page, "Sign with wallet").click();
+
+  await link(page, "Payout method").click();
+  await field(page, "Receive payouts by").selectOption("paypal");
+  const terms = await Promise.all(["Price of 1 XEL", "Spread", "Fee"].map(fact));
+  assert.deepEqual(terms, ["100 USD", "2%", "0% + 0.25 USD"]);
+  await field(page, "PayPal email address").fill(EMAIL);
+  await button(page, "Confirm PayPal").click();
+  await page.getByText(/^This payout method takes effect/).waitFor();
+  const confirmation = [wallet.address, `--account=${EMAIL}`, "--reason=test"];
+  await pool.run(["gateway", "confirm-destination", pool.config(1), ...confirmation]);
+  // Only now, because it would have been paid on chain before.
+  const credit = ["--from=deposits", "--to=mature", `--miner=${wallet.address}`, "--amount=1 XEL"];
+  await pool.run(["pool", "move", pool.config(1), ...credit, "--force", "--reason=test"]);
+  assert.deepEqual(await violations(page), []);
+
+  await link(page, "Receipt #1").click();
+  await page.locator("[data-print]").getByText("Paid", { exact: true }).waitFor();
+  // The first sale to a destination is limited to 20 USD.
+  const amounts = await Promise.all(["Value after spread", "Fee", "Payment"].map(fact));
+  assert.deepEqual(amounts, ["20.00 USD", "0.25 USD", "19.75 USD"]);
+  assert.deepEqual(await violations(page), []);
+  await page.emulateMedia({ media: "print" });
+  assert.equal(await button(page, "Log out").isVisible(), false);
+  assert.ok(await page.getByText("19.75 USD").isVisible());
+
+  const csv = await pool.run(["gateway", "export", pool.config(1), await monthOfSale(page)]);
+  assert.match(csv, /,paid,1,.*,20\.00,0\.25,19\.75,/);
+  assert.ok(!csv.includes(EMAIL));
+}
+
+function monthOfSale(page) {
+  return page.evaluate(async () => {
+    const sale = await (await fetch("/api/v1/account/sales/1")).json();
+    return new Date(sale.paid_at_ms).toISOString().slice(0, 7);
+  });
+}

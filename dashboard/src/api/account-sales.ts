@@ -1,0 +1,60 @@
+// How an account's addresses are paid, and its sales to the pool.
+
+import { queryOptions, useQuery } from "@tanstack/react-query";
+import { dataOf, doneOf } from "./client";
+import { privateClient as client } from "./private";
+import { pagesBack, poolQuery } from "./queries";
+import type { components } from "./schema";
+
+const ACCOUNT = "/api/v1/account";
+const ADDRESS = `${ACCOUNT}/addresses/{address}`;
+const REFRESH_MS = 5_000;
+
+type Schemas = components["schemas"];
+export type Terms = Schemas["GatewayTerms"];
+export type PayoutMethod = Schemas["PayoutMethod"];
+export type Sale = Schemas["SaleReceipt"];
+
+/** Whether the pool offers a gateway or has made sales, whose receipts must stay reachable. */
+export function useHasSales(): boolean {
+  const { data } = useQuery({
+    ...poolQuery,
+    select: ({ settings, accounts }) =>
+      settings?.has_gateways || [accounts?.sold_atomic, accounts?.selling_atomic].some(Number),
+  });
+  return data === true;
+}
+
+export const payoutMethodsQuery = queryOptions({
+  queryKey: ["account", "payout-methods"],
+  queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payout-methods`, { signal })),
+  refetchInterval: REFRESH_MS,
+});
+
+export const salesQuery = (address: string) => ({
+  ...pagesBack(["account", "sales", address], (query, signal) =>
+    dataOf(client.GET(`${ADDRESS}/sales`, { params: { path: { address }, query }, signal })),
+  ),
+  refetchInterval: REFRESH_MS,
+});
+
+export const saleQuery = (id: number) =>
+  queryOptions({
+    queryKey: ["account", "sale", id],
+    queryFn: ({ signal }) =>
+      dataOf(client.GET(`${ACCOUNT}/sales/{id}`, { params: { path: { id } }, signal })),
+    refetchInterval: ({ state }) => (state.data ? REFRESH_MS : false),
+  });
+
+export function chooseGateway(address: string, body: Schemas["ChoosePayoutMethod"]) {
+  return doneOf(client.PUT(`${ADDRESS}/payout-method`, { params: { path: { address } }, body }));
+}
+
+export function chooseWallet(address: string) {
+  return doneOf(client.DELETE(`${ADDRESS}/payout-method`, { params: { path: { address } } }));
+}
+
+export function startOnboarding(address: string, body: Schemas["StartOnboarding"]) {
+  const params = { path: { address } };
+  return dataOf(client.POST(`${ADDRESS}/stripe-onboarding`, { params, body }));
+}

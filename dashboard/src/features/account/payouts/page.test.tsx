@@ -1,0 +1,110 @@
+import { fireEvent, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { sales as words } from "@/lib/messages/sales";
+import { OWNED } from "@/testing/owner";
+import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import { readOnboarding, storeOnboarding } from "./onboarding";
+import PayoutsPage from "./page";
+
+afterEach(() => {
+  vi.unstubAllGlobals();
+  storeOnboarding(null);
+});
+
+const API = "/api/v1/account";
+const TERMS = {
+  providers: ["paypal", "stripe"],
+  currency: "USD",
+  price_nano: "50123000",
+  spread_bps: 200,
+  fee_bps: 100,
+  fixed_fee: "0.25",
+  minimum: "5.00",
+  first_maximum: "20.00",
+  maximum: "500.00",
+  daily_limit: "2000.00",
+};
+
+function show(method: object, terms: object | null, answers: Answers = {}, path = "/") {
+  const asked = serve({
+    [`${API}/payout-methods`]: () => ({ terms, items: [{ address: OWNED, ...method }] }),
+    [`${API}/addresses`]: { items: [], next_before: null },
+    ...answers,
+  });
+  renderPage(<PayoutsPage />, path);
+  return () => asked.filter(({ method }) => method !== "GET");
+}
+
+const choose = async (value: string) =>
+  fireEvent.change(await screen.findByLabelText(words.choice), { target: { value } });
+const fact = (name: string) => screen.getByText(name).nextElementSibling?.textContent;
+
+test("the terms are stated before PayPal is confirmed, and the waiting period after", async () => {
+  const method = {};
+  const sent = show(method, TERMS, {
+    [`PUT ${API}/addresses`]: () =>
+      Object.assign(method, { provider: "paypal", destination: "a@b.org", effective_at_ms: 1e12 }),
+  });
+  await choose("paypal");
+  const names = [words.price("XEL"), words.spread, words.fee, words.minimum, words.dailyLimit];
+  expect(names.map(fact)).toEqual([
+    "0.050123 USD",
+    "2%",
+    "1% + 0.25 USD",
+    "5.00 USD",
+    "2,000.00 USD",
+  ]);
+  fireEvent.change(screen.getByLabelText(words.email), { target: { value: " a@b.org " } });
+  fireEvent.click(screen.getByText(words.confirm("PayPal")));
+  await screen.findByText(/^This payout method takes effect/);
+  expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
+});
+
+test("without a price the page says so, and the wallet can be chosen again", async () => {
+  const sent = show({ provider: "paypal", obstacle: "no_price" }, { ...TERMS, price_nano: null });
+  await screen.findByText(words.obstacles.no_price);
+  expect(fact(words.price("XEL"))).toBe(words.noPrice);
+  await choose("wallet");
+  fireEvent.click(screen.getByText(words.useWallet));
+  await waitFor(() => expect(sent()).toMatchObject([{ method: "DELETE" }]));
+});
+
+test("after Stripe's form, the ticket is kept until the account is accepted", async () => {
+  storeOnboarding({ address: OWNED, ticket: "ab" });
+  const answers = [problem(409, "onboarding_incomplete", "not verified yet"), {}];
+  const sent = show({}, TERMS, { [`PUT ${API}/addresses`]: () => answers.shift() });
+  fireEvent.click(await screen.findByText(words.confirm("Stripe")));
+  await screen.findByText(/not verified yet/i);
+  fireEvent.click(screen.getByText(words.confirm("Stripe")));
+  await waitFor(() => expect(readOnboarding()).toBeNull());
+  expect(sent()[1]?.body).toEqual({ provider: "stripe", ticket: "ab" });
+});
+
+test("a receipt in yen has no decimals", async () => {
+  const sale = {
+    id: 7,
+    address: OWNED,
+    provider: "paypal",
+    status: "paid",
+    amount_atomic: "200000001",
+    currency: "JPY",
+    price_nano: "5000000000000",
+    spread_bps: 200,
+    gross: "9800",
+    fee: "123",
+    net: "9677",
+    reserved_at_ms: 1e12,
+    provider_id: "<b>P-1</b>",
+    reason: "",
+  };
+  show({}, null, { [`${API}/sales/7`]: sale }, "/?sale=7");
+  await screen.findByText(words.states.paid);
+  const names = [words.sold, words.price("XEL"), words.fee, words.net, words.receipt.reference];
+  expect(names.map(fact)).toEqual([
+    "2.00000001 XEL",
+    "5,000 JPY",
+    "123 JPY",
+    "9,677 JPY",
+    "<b>P-1</b>",
+  ]);
+});

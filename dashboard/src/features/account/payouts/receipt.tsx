@@ -1,0 +1,63 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import { Printer } from "lucide-react";
+import { type Sale, saleQuery } from "@/api/account-sales";
+import { coin } from "@/lib/coin";
+import { sales as words } from "@/lib/messages/sales";
+import { formatBasisPoints } from "@/lib/number";
+import { formatMoney, formatSalePrice, PROVIDERS, SALE_TONES } from "@/lib/sale";
+import { formatAbsolute } from "@/lib/time";
+import { State } from "@/ui/badge";
+import { Button, buttonClass } from "@/ui/button";
+import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
+import { type Fact, Facts, Verbatim } from "./facts";
+
+export function SaleStatus({ sale }: { sale: Sale }) {
+  return <State tone={SALE_TONES[sale.status]}>{words.states[sale.status]}</State>;
+}
+
+/** The only part of the page that is printed. */
+export function Receipt({ id }: { id: number }) {
+  const query = useQuery(saleQuery(id));
+  return (
+    <>
+      <div className="flex flex-wrap gap-2">
+        <Link to="/account/payouts" search={{}} className={buttonClass()}>
+          {words.receipt.back}
+        </Link>
+        <Button onClick={() => print()}>
+          <Printer size={15} aria-hidden /> {words.receipt.print}
+        </Button>
+      </div>
+      <div data-print className="max-w-2xl">
+        <Panel title={words.receipt.title(id)}>
+          <Loaded query={query} skeleton={<RowsSkeleton rows={10} cells={1} />}>
+            {(sale) => <Facts facts={factsOf(sale)} />}
+          </Loaded>
+        </Panel>
+      </div>
+    </>
+  );
+}
+
+function factsOf(sale: Sale): Fact[] {
+  const { currency, price_nano, paid_at_ms, provider_id } = sale;
+  const verbatim = (text: string | null | undefined) => text && <Verbatim>{text}</Verbatim>;
+  return [
+    [words.receipt.buyer, verbatim(location.host)],
+    [words.address, verbatim(sale.address)],
+    [words.status, <SaleStatus key="status" sale={sale} />],
+    [words.receipt.note, sale.reason],
+    [words.created, formatAbsolute(sale.reserved_at_ms)],
+    [words.receipt.paidAt, paid_at_ms && formatAbsolute(paid_at_ms)],
+    [words.sold, <Amount key="amount" atomic={sale.amount_atomic} />],
+    [words.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
+    [words.spread, price_nano && formatBasisPoints(sale.spread_bps)],
+    [words.receipt.gross, formatMoney(sale.gross, currency)],
+    [words.fee, formatMoney(sale.fee, currency)],
+    [words.net, <b key="net">{formatMoney(sale.net, currency)}</b>],
+    [words.provider, PROVIDERS[sale.provider]],
+    [words.receipt.reference, verbatim(provider_id)],
+  ];
+}

@@ -1,0 +1,233 @@
+// Payment gateways: their state, today's budget, the sales that need a decision, and the export.
+
+import { useState } from "react";
+import { useAction } from "@/api/action";
+import { exportSales, type Read, type Schemas, useList, useRead } from "@/api/panel";
+import { formatAmount } from "@/lib/amount";
+import { poolNow } from "@/lib/clock";
+import { coin } from "@/lib/coin";
+import { download } from "@/lib/download";
+import { columns } from "@/lib/messages/panel";
+import { gateways as words } from "@/lib/messages/panel-gateways";
+import { formatMoney, formatSalePrice, PROVIDERS, SALE_TONES } from "@/lib/sale";
+import { State } from "@/ui/badge";
+import { TextField } from "@/ui/field";
+import { Form, Warning } from "@/ui/form";
+import { Panel } from "@/ui/panel";
+import { When } from "@/ui/when";
+import { ChangeButton, useOperator } from "./change";
+import { Amount, Code, Fact, MinerLink } from "./parts";
+import { type Column, List, Table } from "./table";
+
+type Sale = Schemas["SaleDetail"];
+
+const paymentOf = ({ net, currency }: Sale) => formatMoney(net, currency);
+
+const COLUMNS: Column<Sale>[] = [
+  { name: words.sale, cell: ({ id, provider }) => `${id} (${PROVIDERS[provider]})` },
+  { name: columns.address, cell: ({ address }) => <MinerLink address={address} /> },
+  { name: columns.state, cell: (sale) => <SaleState sale={sale} /> },
+  { name: columns.amount, isNumber: true, cell: (sale) => <Amount atomic={sale.amount_atomic} /> },
+  { name: words.payment, isNumber: true, cell: paymentOf },
+  { name: columns.when, isNumber: true, cell: (sale) => <When at_ms={sale.changed_at_ms} /> },
+];
+
+/** Shows nothing in a pool that has never offered a gateway. */
+export function Gateways() {
+  const { data: status } = useRead("/gateways");
+  if (!status?.gateways) return null;
+  const { gateways, open_sales, budget } = status;
+  if (gateways.length + open_sales.length === 0 && budget.bought_atomic === "0") return null;
+  return (
+    <>
+      <Panel title={words.title}>
+        <div className="grid gap-x-12 gap-y-4 md:grid-cols-2">
+          <div className="flex min-w-0 flex-col gap-4">
+            {gateways.map((gateway) => (
+              <Gateway key={gateway.provider} gateway={gateway} />
+            ))}
+          </div>
+          <Budget status={status} />
+        </div>
+      </Panel>
+      <Panel title={words.open} flush>
+        <Table
+          rows={open_sales}
+          empty={words.noOpen}
+          keyOf={(sale) => sale.id}
+          columns={[
+            ...COLUMNS,
+            { name: columns.actions, isNumber: true, cell: (sale) => <Decisions sale={sale} /> },
+          ]}
+        />
+      </Panel>
+      <History />
+    </>
+  );
+}
+
+function Gateway({ gateway }: { gateway: Schemas["GatewayState"] }) {
+  const { provider, paused_reason, reconciled_at_ms } = gateway;
+  const name = PROVIDERS[provider];
+  const isPaused = typeof paused_reason === "string";
+  const body = () => ({ provider });
+  return (
+    <div className="flex flex-col gap-1.5 text-sm">
+      <div className="flex items-center justify-between gap-4">
+        <State tone={isPaused ? "warn" : gateway.is_offered ? "good" : "off"}>
+          {words.state(name, isPaused, gateway.is_offered)}
+        </State>
+        {isPaused ? (
+          <ChangeButton path="/gateways/resume" {...words.resume(name)} body={body} />
+        ) : (
+          <ChangeButton path="/gateways/pause" {...words.pause(name)} body={body} />
+        )}
+      </div>
+      {paused_reason && <p className="first-letter:uppercase">{paused_reason}</p>}
+      <p className="text-muted">
+        {words.reconciled} <When at_ms={reconciled_at_ms} />
+      </p>
+      {gateway.must_reconcile && <Warning>{words.mustReconcile(gateway.holds_payouts)}</Warning>}
+      {[...new Set(gateway.differences)].map((difference) => (
+        <Warning key={difference}>
+          <span className="[overflow-wrap:anywhere]">{difference}</span>
+        </Warning>
+      ))}
+    </div>
+  );
+}
+
+function Budget({ status: { terms, budget } }: { status: Read<"/gateways"> }) {
+  return (
+    <dl>
+      {terms && (
+        <>
+          <Fact name={words.price}>
+            {terms.price_nano ? formatSalePrice(terms.price_nano, terms.currency) : words.noPrice}
+          </Fact>
+          <Fact name={words.used}>{formatMoney(budget.used, terms.currency)}</Fact>
+          <Fact name={words.remaining}>{formatMoney(budget.remaining, terms.currency)}</Fact>
+        </>
+      )}
+      <Fact name={words.bought}>
+        <Amount atomic={budget.bought_atomic} />
+      </Fact>
+    </dl>
+  );
+}
+
+function SaleState({ sale }: { sale: Sale }) {
+  const { status, approvals, approvals_needed } = sale;
+  return (
+    <>
+      <State tone={sale.awaits_approval ? "warn" : SALE_TONES[status]}>
+        {sale.awaits_approval
+          ? words.approvals(approvals.length, approvals_needed)
+          : words.states[status]}
+      </State>
+      {sale.reason && <span className="block text-sm text-muted">{sale.reason}</span>}
+    </>
+  );
+}
+
+function Decisions({ sale }: { sale: Sale }) {
+  const { name } = useOperator();
+  const { id, address, status } = sale;
+  const sum = `${formatAmount(sale.amount_atomic)} ${coin.symbol}`;
+  const key = (
+    <p>
+      {words.key} <Code>{sale.key}</Code>
+    </p>
+  );
+  const resolution = { sale_id: id, from: "unknown" } as const;
+  return (
+    <div className="flex flex-wrap justify-end gap-2">
+      {sale.awaits_approval && !sale.approvals.some(({ author }) => author === name) && (
+        <ChangeButton
+          path="/sales/approve"
+          {...words.approve(id, sum, paymentOf(sale))}
+          about={address}
+          kind="primary"
+          body={() => ({ sale_id: id })}
+        />
+      )}
+      {status === "reserved" && (
+        <ChangeButton
+          path="/sales/reject"
+          {...words.reject(id)}
+          about={address}
+          kind="danger"
+          isPublic
+          body={() => ({ sale_id: id })}
+        />
+      )}
+      {status === "unknown" && (
+        <>
+          <ChangeButton
+            path="/sales/resolve"
+            {...words.markPaid(id, paymentOf(sale))}
+            isPublic
+            body={(field) => ({
+              ...resolution,
+              to: "paid" as const,
+              provider_id: field("provider_id"),
+            })}
+          >
+            {key}
+            <TextField
+              name="provider_id"
+              label={words.providerId}
+              defaultValue={sale.provider_id ?? ""}
+              required
+              autoComplete="off"
+            />
+          </ChangeButton>
+          <ChangeButton
+            path="/sales/resolve"
+            {...words.markReturned(id, sum)}
+            kind="danger"
+            isPublic
+            body={() => ({ ...resolution, to: "returned" as const })}
+          >
+            {key}
+          </ChangeButton>
+        </>
+      )}
+    </div>
+  );
+}
+
+function History() {
+  const [month, setMonth] = useState(() => new Date(poolNow()).toISOString().slice(0, 7));
+  const save = useAction(async () =>
+    download(`sales-${coin.name}-${month}.csv`, "text/csv", await exportSales(month)),
+  );
+  const form = (
+    <Form
+      action={save}
+      submit={words.export}
+      kind="plain"
+      onSubmit={() => save.run()}
+      className="sm:flex-row sm:items-center"
+    >
+      <TextField
+        type="month"
+        label={words.month}
+        labelHidden
+        required
+        value={month}
+        onChange={(event) => setMonth(event.target.value)}
+      />
+    </Form>
+  );
+  return (
+    <Panel title={words.history} actions={form} flush>
+      <List
+        list={useList("/sales", { limit: 10 }, (page) => page.items)}
+        empty={words.noHistory}
+        keyOf={(sale) => sale.id}
+        columns={COLUMNS}
+      />
+    </Panel>
+  );
+}

@@ -1,0 +1,60 @@
+// The panel's text about payment gateways.
+
+export const gateways = {
+  title: "Payment gateways",
+  state: (provider: string, isPaused: boolean, isOffered: boolean) =>
+    `${provider} is ${isPaused ? "paused" : isOffered ? "running" : "not offered"}`,
+  pause: (provider: string) => ({
+    label: `Pause ${provider}`,
+    text: "No sales are sent until you resume it. Payments that were already sent are still tracked.",
+  }),
+  resume: (provider: string) => ({ label: `Resume ${provider}` }),
+  reconciled: "Last reconciliation:",
+  mustReconcile: (holdsPayouts: boolean) =>
+    `${holdsPayouts ? "This gateway and on-chain payouts" : "This gateway"} cannot resume until a reconciliation finds no differences.`,
+  price: "Price",
+  noPrice: "None, so nothing is sold",
+  used: "Budget used today (UTC)",
+  remaining: "Budget remaining",
+  bought: "Bought and not withdrawn",
+  open: "Open sales",
+  noOpen: "No open sales.",
+  history: "Sales",
+  noHistory: "No sales yet.",
+  sale: "Sale",
+  payment: "Payment",
+  states: {
+    reserved: "Reserved",
+    sending: "Sending",
+    sent: "Sent",
+    unknown: "Outcome unknown",
+    paid: "Paid",
+    returned: "Returned",
+    reversed: "Reversed",
+  },
+  approvals: (given: number, needed: number) => `${given} of ${needed} approvals`,
+  approve: (id: number, coins: string, payment: string) => ({
+    label: "Approve",
+    title: `Approve sale ${id}`,
+    text: `The pool buys ${coins} and pays ${payment}.`,
+  }),
+  reject: (id: number) => ({
+    label: "Reject",
+    title: `Reject sale ${id}`,
+    text: "The coins return to the miner’s balance and are sold again after 24 hours, unless you hold the address.",
+  }),
+  key: "Search the provider’s dashboard for",
+  providerId: "Provider’s payment ID",
+  markPaid: (id: number, payment: string) => ({
+    label: "Mark as paid",
+    title: `Mark sale ${id} as paid`,
+    text: `Continue only if the provider lists a completed payment of ${payment}.`,
+  }),
+  markReturned: (id: number, coins: string) => ({
+    label: "Return",
+    title: `Return sale ${id}`,
+    text: `${coins} returns to the miner’s balance. If the provider has made the payment, the miner is paid twice.`,
+  }),
+  month: "Month (UTC)",
+  export: "Export CSV",
+} as const;

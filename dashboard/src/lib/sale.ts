@@ -1,0 +1,28 @@
+// The amounts of a sale, which unlike fiat estimates are shown with every digit.
+
+import { LOCALE } from "./locale";
+
+export const PROVIDERS = { paypal: "PayPal", stripe: "Stripe" } as const;
+
+export const SALE_TONES = {
+  reserved: "busy",
+  sending: "busy",
+  sent: "busy",
+  unknown: "warn",
+  paid: "good",
+  returned: "off",
+  reversed: "bad",
+} as const;
+
+/** The API's text decides the decimals: providers and browsers disagree on some currencies. */
+export function formatMoney(value: string, currency: string): string {
+  const digits = value.split(".")[1]?.length ?? 0;
+  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
+  return `${new Intl.NumberFormat(LOCALE, options).format(Number(value))} ${currency}`;
+}
+
+/** A price in billionths, without trailing zeros. */
+export function formatSalePrice(nano: string, currency: string): string {
+  const digits = nano.padStart(10, "0");
+  return formatMoney(`${digits.slice(0, -9)}.${digits.slice(-9).replace(/0+$/, "")}`, currency);
+}

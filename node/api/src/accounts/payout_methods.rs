@@ -1,0 +1,260 @@
+//! Choosing between on-chain payouts and a payment gateway.
+//!
+//! A Stripe account is never typed. Onboarding returns it as a ticket that is encrypted for the user,
+//! so nobody can choose, or open the form of, an account that was created for someone else.
+
+use axum::extract::State;
+use axum::response::Response;
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::{Provider, SetDestination};
+use raftpool_ledger::sales::{Destination, provider_title};
+use raftpool_ledger::users::{addresses_in, pending_until_ms};
+use raftpool_ledger::view::LedgerView;
+use raftpool_secrets::Purpose;
+
+use super::addresses::canonical;
+use super::{Accounts, Caller, bad_field, random_id};
+use crate::app::App;
+use crate::dto::sale::{
+    ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
+    StartOnboarding,
+};
+use crate::parameters::Asked;
+use crate::parameters::places::{Named, OfMiner};
+use crate::paths::for_coin;
+use crate::private::{Given, done, not_kept, of_body};
+use crate::problem::{self, Problem};
+use crate::reading::At;
+use crate::typed::trimmed;
+
+const TICKET: Purpose = Purpose("stripe onboarding");
+/// PayPal's limit for a receiver.
+const EMAIL_BYTES_MAX: usize = 127;
+/// The page to which Stripe sends the browser back.
+const RETURN_PAGE: &str = "/account/payouts";
+
+/// Returns the terms of the pool's payment gateways and the payout method of each owned address.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/payout-methods",
+    tag = "accounts",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PayoutMethods>
+    )),
+    security(("cookie" = []))
+)]
+pub(super) async fn payout_methods(asked: Asked, caller: Caller) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let read = caller.read_own(asked.min_index, |view, caller| {
+        Ok(PayoutMethods {
+            terms: GatewayTerms::read(view, caller.now_ms)?,
+            items: methods(view, caller)?,
+        })
+    });
+    Ok(not_kept(read.await?))
+}
+
+/// Has an owned address paid through PayPal or Stripe.
+///
+/// Requires a login or step-up within the last 5 minutes. The change takes effect after 48 hours;
+/// until then, the address is paid on chain.
+#[utoipa::path(
+    put,
+    path = "/api/v1/account/addresses/{address}/payout-method",
+    tag = "accounts",
+    params(OfMiner),
+    request_body = ChoosePayoutMethod,
+    responses((status = 204, description = "The waiting period has begun")),
+    security(("cookie" = []))
+)]
+pub(super) async fn choose_payout_method(
+    Named(address): Named<OfMiner>,
+    _: Asked,
+    caller: Caller,
+    body: Given<ChoosePayoutMethod>,
+) -> Result<Response, Problem> {
+    caller.stepped_up()?;
+    let (desk, given) = (&caller.desk, of_body(body)?);
+    let provider = given.provider.known("provider")?;
+    let miner = eligible(&caller, &address, provider).await?;
+    let account = match provider {
+        Provider::Stripe => onboarded(&caller, &given.ticket.unwrap_or_default()).await?,
+        _ => email(&given.email.unwrap_or_default())?,
+    };
+    let destination = SetDestination {
+        miner,
+        provider: provider.into(),
+        sealed: desk.seal(Purpose::DESTINATION, caller.user, account.as_bytes()),
+        destination_id: random_id(&*desk.issuer),
+    };
+    let index = caller.change(Change::SetDestination(destination)).await?;
+    Ok(done(index))
+}
+
+/// Has an address paid on chain again, with immediate effect.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/account/addresses/{address}/payout-method",
+    tag = "accounts",
+    params(OfMiner),
+    responses((status = 204, description = "The address is paid on chain")),
+    security(("cookie" = []))
+)]
+pub(super) async fn remove_payout_method(
+    Named(address): Named<OfMiner>,
+    _: Asked,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let miner = canonical(&caller.desk, &address)?;
+    Ok(done(caller.change(Change::RemoveDestination(miner)).await?))
+}
+
+/// Starts or continues onboarding at Stripe.
+///
+/// Requires a login or step-up within the last 5 minutes. After completing Stripe's form, choose
+/// Stripe as the payout method with the returned ticket.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/addresses/{address}/stripe-onboarding",
+    tag = "accounts",
+    params(OfMiner),
+    request_body = StartOnboarding,
+    responses((status = 200, description = "A link to Stripe's form", body = At<OnboardingLink>)),
+    security(("cookie" = []))
+)]
+pub(super) async fn start_stripe_onboarding(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    _: Asked,
+    caller: Caller,
+    body: Given<StartOnboarding>,
+) -> Result<Response, Problem> {
+    caller.stepped_up()?;
+    // Each request can create an account at Stripe.
+    caller.attempt()?;
+    let (desk, given) = (&caller.desk, of_body(body)?);
+    eligible(&caller, &address, Provider::Stripe).await?;
+    let country = country(&given.country.unwrap_or_default())?;
+    let account = given.ticket.map(|ticket| account_of(&caller, &ticket));
+    let account = account.transpose()?;
+    let page = match app.coin_id.is_default() {
+        true => RETURN_PAGE.to_owned(),
+        false => for_coin(RETURN_PAGE, &app.coin()?.name),
+    };
+    // The session and the ticket belong to the origin that the browser is on.
+    let return_url = format!("{}{page}", caller.site().origin);
+    let gateways = &desk.accounts.parts.gateways;
+    let onboarding = gateways.stripe_onboarding(account.as_deref(), &country, &return_url);
+    let onboarding = onboarding.await.map_err(unavailable)?;
+    let link = OnboardingLink {
+        ticket: hex::encode(desk.seal(TICKET, caller.user, onboarding.account.as_bytes())),
+        url: onboarding.url,
+    };
+    Ok(not_kept(caller.read(None, move |_| Ok(link)).await?))
+}
+
+/// The payout method of each address of the view's coin that the caller owns.
+pub(super) fn methods(
+    view: &LedgerView<'_>,
+    caller: &Caller,
+) -> Result<Vec<PayoutMethod>, StateError> {
+    let (currency, accounts) = (view.gateway_settings()?.currency, &caller.desk.accounts);
+    let mut methods = Vec::new();
+    for owned in addresses_in(&caller.record, view.coin_id()).filter(|it| it.is_owned) {
+        let destination = owned.destination.as_ref();
+        let quote = view.sale_quote(&owned.miner, caller.now_ms)?;
+        methods.push(PayoutMethod {
+            address: owned.miner.clone(),
+            provider: destination.map(|it| it.provider().into()),
+            destination: destination.and_then(|it| accounts.open_destination(caller.user, it)),
+            effective_at_ms: destination.and_then(|it| pending_until_ms(it.pending, caller.now_ms)),
+            quote: quote.ok().map(|quote| SaleQuote::new(quote, &currency)),
+            obstacle: quote.err().map(|obstacle| obstacle.name().to_owned()),
+        });
+    }
+    Ok(methods)
+}
+
+impl Accounts {
+    /// A user's destination in plain text, if this node has its key.
+    pub(crate) fn open_destination(&self, user: u64, destination: &Destination) -> Option<String> {
+        let (keys, user) = (&self.parts.keys, user.to_be_bytes());
+        let plain = keys.open(Purpose::DESTINATION, &user, &destination.sealed);
+        String::from_utf8(plain.ok()?).ok()
+    }
+}
+
+/// The canonical address, if the caller owns it and the provider is offered. The ledger checks both
+/// again; this check keeps other requests away from the provider.
+async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<String, Problem> {
+    let miner = canonical(&caller.desk, typed)?;
+    if !addresses_in(&caller.record, caller.coin).any(|it| it.is_owned && it.miner == miner) {
+        let detail = format!("the account does not own {miner}");
+        return Err(Problem::new(problem::NOT_FOUND, detail));
+    }
+    let terms = caller.desk.look(|view, _| view.gateway_settings()).await?;
+    if !terms.providers.contains(&i32::from(provider)) {
+        let why = format!("this pool does not offer {}", provider_title(provider));
+        return Err(bad_field("provider", why));
+    }
+    Ok(miner)
+}
+
+/// The Stripe account of a ticket, if it can receive transfers.
+async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
+    caller.attempt()?;
+    let account = account_of(caller, ticket)?;
+    let gateways = &caller.desk.accounts.parts.gateways;
+    let is_ready = gateways.is_stripe_account_ready(&account).await;
+    if !is_ready.map_err(unavailable)? {
+        let detail = "the Stripe account cannot receive transfers yet; complete Stripe's form, or \
+                      wait until Stripe has verified it";
+        return Err(Problem::new(problem::ONBOARDING_INCOMPLETE, detail));
+    }
+    Ok(account)
+}
+
+fn account_of(caller: &Caller, ticket: &str) -> Result<String, Problem> {
+    let (keys, user) = (caller.desk.keys(), caller.user.to_be_bytes());
+    let sealed = hex::decode(ticket).ok();
+    let plain = sealed.and_then(|sealed| keys.open(TICKET, &user, &sealed).ok());
+    let account = plain.and_then(|plain| String::from_utf8(plain).ok());
+    account.ok_or_else(|| bad_field("ticket", "expected the ticket of this user's onboarding"))
+}
+
+/// The error does not repeat the text, so that it cannot reach a log.
+fn email(typed: &str) -> Result<String, Problem> {
+    let email = trimmed(typed).to_ascii_lowercase();
+    let is_local = |c: char| c.is_ascii_graphic() && !"\"(),:;<>[\\]".contains(c);
+    let is_label = |label: &str| {
+        !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+    };
+    let is_valid = email.split_once('@').is_some_and(|(local, domain)| {
+        let is_domain = domain.contains('.') && domain.split('.').all(is_label);
+        is_domain && !local.is_empty() && local.chars().all(is_local)
+    });
+    if !is_valid || email.len() > EMAIL_BYTES_MAX {
+        let why = format!(
+            "expected an address such as name@example.com, of at most {EMAIL_BYTES_MAX} ASCII \
+             characters"
+        );
+        return Err(bad_field("email", why));
+    }
+    Ok(email)
+}
+
+fn country(typed: &str) -> Result<String, Problem> {
+    let code = trimmed(typed).to_ascii_uppercase();
+    match matches!(code.len(), 0 | 2) && code.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        true => Ok(code),
+        false => Err(bad_field("country", "expected two letters, such as DE")),
+    }
+}
+
+fn unavailable(detail: String) -> Problem {
+    Problem::new(problem::GATEWAY_UNAVAILABLE, detail)
+}

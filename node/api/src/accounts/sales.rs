@@ -1,0 +1,95 @@
+//! An account's sales. They stay with the account that made them when an address changes its owner.
+
+use axum::response::Response;
+use raftpool_ledger::StateError;
+use raftpool_ledger::sales::Sale;
+use raftpool_ledger::users::addresses_in;
+use raftpool_ledger::view::LedgerView;
+
+use super::addresses::canonical;
+use super::{Caller, payout_methods};
+use crate::dto::PageBack;
+use crate::dto::sale::{ExportedSales, SaleReceipt};
+use crate::parameters::Asked;
+use crate::parameters::places::{Named, OfMiner, OfSale};
+use crate::parameters::shared::BackInTime;
+use crate::private::not_kept;
+use crate::problem::Problem;
+use crate::reading::At;
+
+/// Maximum number of one address's sales that a page or an account export reads.
+const SALES_READ_MAX: usize = 1_000;
+
+/// Lists the account's sales from an address, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/addresses/{address}/sales",
+    tag = "accounts",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<SaleReceipt>>
+    )),
+    security(("account" = []))
+)]
+pub(super) async fn account_sales(
+    Named(address): Named<OfMiner>,
+    asked: Asked<BackInTime>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.no_link()?;
+    let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
+    let read = caller.read_own(asked.min_index, move |view, caller| {
+        let sales = |before, limit| view.miner_sales(&miner, before, limit);
+        PageBack::some(before, limit, SALES_READ_MAX, sales, |sale| {
+            Ok(own(caller, sale))
+        })
+    });
+    Ok(not_kept(read.await?))
+}
+
+/// Returns the receipt for one of the account's sales.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/sales/{id}",
+    tag = "accounts",
+    params(OfSale),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<SaleReceipt>
+    )),
+    security(("account" = []))
+)]
+pub(super) async fn account_sale(
+    Named(id): Named<OfSale>,
+    asked: Asked,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.no_link()?;
+    let read = caller.read_own(asked.min_index, move |view, caller| {
+        Ok(view.sale(id)?.and_then(|sale| own(caller, sale)))
+    });
+    let unknown = || format!("the account has no sale {id}");
+    Ok(not_kept(read.await?.or_not_found(unknown)?))
+}
+
+pub(super) fn exported(
+    view: &LedgerView<'_>,
+    caller: &Caller,
+) -> Result<ExportedSales, StateError> {
+    let mut sales = Vec::new();
+    for address in addresses_in(&caller.record, view.coin_id()) {
+        let all = view.miner_sales(&address.miner, None, SALES_READ_MAX)?;
+        sales.extend(all.into_iter().filter_map(|sale| own(caller, sale)));
+    }
+    Ok(ExportedSales {
+        methods: payout_methods::methods(view, caller)?,
+        sales,
+    })
+}
+
+fn own(caller: &Caller, sale: Sale) -> Option<SaleReceipt> {
+    (sale.user_id == caller.user).then(|| sale.into())
+}

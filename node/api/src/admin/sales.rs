@@ -1,0 +1,146 @@
+//! Sales: listing them, and the operators' decisions about them.
+
+use axum::extract::State;
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ApproveSale, RecordSale, ResolveSale, SaleState};
+use raftpool_ledger::sales::parse_fiat;
+
+use super::body::{Answer, Given, address_of, of_body};
+use super::changes::{Admin, Author, Peer};
+use super::gateways::propose;
+use super::sales_export;
+use crate::dto::PageBack;
+use crate::dto::admin::Changed;
+use crate::dto::gateway::{SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage};
+use crate::parameters::{Asked, Rows, takes};
+use crate::paths;
+use crate::problem::{self, Problem};
+use crate::reading::At;
+use crate::typed::trimmed;
+
+pub(super) fn router() -> Router<Admin> {
+    Router::new()
+        .route(paths::SALES.path(), get(list))
+        .route(paths::EXPORT_SALES.path(), get(sales_export::export))
+        .route(paths::APPROVE_SALE.path(), post(approve))
+        .route(paths::REJECT_SALE.path(), post(reject))
+        .route(paths::RESOLVE_SALE.path(), post(resolve))
+        .route(paths::RECORD_SALE.path(), post(record))
+}
+
+takes! {
+    /// A page of sales.
+    SalesQuery {
+        /// Return only the sales of this address.
+        address: Option<String>,
+        /// Pagination cursor: the `next_before` value of the previous page.
+        before: Option<u64>,
+        /// Maximum number of items to return.
+        limit: Rows,
+    }
+}
+
+/// `GET /admin/v1/sales?address=&before=&limit=`
+async fn list(State(admin): State<Admin>, asked: Asked<SalesQuery>) -> Answer<At<SalesPage>> {
+    let SalesQuery {
+        address,
+        before,
+        limit,
+    } = asked.by;
+    let miner = address
+        .map(|typed| address_of(&admin, &typed))
+        .transpose()?;
+    // Catches up with the leader, if there is one.
+    admin.source().await;
+    let read = admin.reader.read(asked.min_index, move |view| {
+        let sales = match &miner {
+            Some(miner) => view.miner_sales(miner, before, limit + 1)?,
+            None => view.sales(before, limit + 1)?,
+        };
+        let PageBack { items, next_before } =
+            PageBack::new(sales, limit, |sale| sale.id, SaleDetail::from);
+        Ok(SalesPage { items, next_before })
+    });
+    read.await
+}
+
+/// `POST /admin/v1/sales/approve`
+async fn approve(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<SaleDecision>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::ApproveSale(ApproveSale {
+        sale_id: request.sale_id,
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}
+
+/// `POST /admin/v1/sales/reject`
+async fn reject(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<SaleDecision>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::ResolveSale(ResolveSale {
+        sale_id: request.sale_id,
+        from: SaleState::Reserved.into(),
+        to: SaleState::Returned.into(),
+        provider_id: String::new(),
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}
+
+/// `POST /admin/v1/sales/resolve`
+async fn resolve(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<SaleResolution>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::ResolveSale(ResolveSale {
+        sale_id: request.sale_id,
+        from: request.from.known("from")?.into(),
+        to: request.to.known("to")?.into(),
+        provider_id: trimmed(&request.provider_id.unwrap_or_default()).to_owned(),
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}
+
+/// `POST /admin/v1/sales/record`
+async fn record(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<SaleRecord>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let currency = trimmed(&request.currency).to_ascii_uppercase();
+    let net_minor = parse_fiat(trimmed(&request.net), &currency).ok_or_else(|| {
+        let detail = "net: expected an amount with the currency's decimals, such as 12.34";
+        Problem::new(problem::BAD_BODY, detail)
+    })?;
+    let body = Body::RecordSale(RecordSale {
+        provider: request.provider.known("provider")?.into(),
+        key: trimmed(&request.key).to_owned(),
+        miner: address_of(&admin, &request.address)?,
+        currency,
+        net_minor,
+        provider_id: trimmed(&request.provider_id).to_owned(),
+        provider_fee_minor: 0,
+        state: SaleState::Paid.into(),
+        created_at_ms: admin.now_ms(),
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}

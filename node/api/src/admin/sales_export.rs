@@ -1,0 +1,157 @@
+//! The monthly accounting export.
+//!
+//! A sale is listed in the month in which it was paid. If it is taken back later, a second row with
+//! negative amounts is listed in that month, so that a reversal does not change a closed month.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::IntoResponse;
+use jiff::Timestamp;
+use raftpool_ledger::coin::Currency;
+use raftpool_ledger::command::SaleState;
+use raftpool_ledger::price::format_nano;
+use raftpool_ledger::sales::{Sale, fiat_value, provider_name};
+
+use super::body::Answer;
+use super::changes::Admin;
+use crate::dto::gateway::SalesExport;
+use crate::parameters::{Asked, takes};
+use crate::problem::{self, INDEX_HEADER, Problem};
+use crate::spreadsheet::TableWriter;
+use crate::typed::trimmed;
+
+/// Maximum number of sales that one request reads.
+const SALES_READ_MAX: usize = 2_000;
+
+const HEADER: [&str; 16] = [
+    "time",
+    "event",
+    "sale",
+    "address",
+    "coin",
+    "amount",
+    "currency",
+    "price",
+    "spread_bps",
+    "gross",
+    "fee",
+    "net",
+    "provider_fee",
+    "provider",
+    "provider_id",
+    "key",
+];
+
+takes! {
+    /// A part of the export.
+    ExportQuery {
+        /// The month in UTC, such as 2026-11; defaults to the current month.
+        month: Option<String>,
+        /// Pagination cursor: the `next_before` value of the previous part.
+        before: Option<u64>,
+    }
+}
+
+/// `GET /admin/v1/sales/export?month=&before=`
+pub(super) async fn export(
+    State(admin): State<Admin>,
+    asked: Asked<ExportQuery>,
+) -> Answer<impl IntoResponse> {
+    let ExportQuery { month, before } = asked.by;
+    let month = match month {
+        Some(typed) => month_of(&typed)?,
+        None => time(admin.now_ms()).chars().take("2026-11".len()).collect(),
+    };
+    let coin = admin.currency()?;
+    // Catches up with the leader, if there is one.
+    admin.source().await;
+    let read = admin.reader.read(asked.min_index, move |view| {
+        view.sales(before, SALES_READ_MAX)
+    });
+    let read = read.await?;
+    let csv = table(&read.value, &month, coin, before.is_none()).map_err(|error| {
+        let detail = format!("cannot write the export: {error}");
+        Problem::new(problem::LEDGER_UNREADABLE, detail)
+    })?;
+    let part = read.map(|sales| SalesExport {
+        csv,
+        next_before: sales.get(SALES_READ_MAX - 1).map(|sale| sale.id),
+    });
+    // The usual serializer would replace the line breaks with spaces.
+    Ok(([(INDEX_HEADER, part.index.to_string())], Json(part)))
+}
+
+fn table(
+    sales: &[Sale],
+    month: &str,
+    coin: Currency,
+    has_header: bool,
+) -> Result<String, csv::Error> {
+    let mut table = TableWriter::new(Vec::new());
+    if has_header {
+        table.write_record(HEADER)?;
+    }
+    for sale in sales.iter().filter(|sale| sale.paid_at_ms > 0) {
+        let is_reversed = sale.state() != SaleState::Paid;
+        let reversal = is_reversed.then(|| row(sale, coin, true));
+        for cells in reversal.into_iter().chain([row(sale, coin, false)]) {
+            if cells[0].starts_with(month) {
+                table.write_record(cells.iter().map(String::as_str))?;
+            }
+        }
+    }
+    Ok(String::from_utf8_lossy(&table.finish()?).into_owned())
+}
+
+fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
+    // Providers do not generally refund their fee.
+    let (event, at_ms, sign, provider_fee_minor) = match is_reversal {
+        true => ("reversed", sale.changed_at_ms, "-", 0),
+        false => ("paid", sale.paid_at_ms, "", sale.provider_fee_minor),
+    };
+    let fiat = |minor: u64| {
+        let sign = if minor == 0 { "" } else { sign };
+        format!("{sign}{}", fiat_value(minor, &sale.currency))
+    };
+    [
+        time(at_ms),
+        event.to_owned(),
+        sale.id.to_string(),
+        sale.miner.clone(),
+        coin.symbol().to_owned(),
+        format!("{sign}{}", coin.amount(sale.amount_atomic).fixed()),
+        sale.currency.clone(),
+        match sale.price_nano {
+            0 => String::new(),
+            nano => format_nano(nano),
+        },
+        sale.spread_bps.to_string(),
+        fiat(sale.fee_minor.saturating_add(sale.net_minor)),
+        fiat(sale.fee_minor),
+        fiat(sale.net_minor),
+        fiat(provider_fee_minor),
+        provider_name(sale.provider()).to_owned(),
+        sale.provider_id.clone(),
+        sale.key.clone(),
+    ]
+}
+
+/// RFC 3339 in UTC, which begins with the month.
+fn time(at_ms: u64) -> String {
+    let second = i64::try_from(at_ms / 1_000).ok();
+    let time = second.and_then(|second| Timestamp::from_second(second).ok());
+    time.unwrap_or(Timestamp::MAX).to_string()
+}
+
+fn month_of(typed: &str) -> Answer<String> {
+    let month = trimmed(typed)
+        .split_once(['-', '/'])
+        .and_then(|(year, month)| Some((year.parse::<u16>().ok()?, month.parse::<u8>().ok()?)));
+    match month {
+        Some((year @ 1970..=9999, month @ 1..=12)) => Ok(format!("{year}-{month:02}")),
+        _ => {
+            let detail = "invalid month: expected a year and a month, such as 2026-11";
+            Err(Problem::new(problem::BAD_PARAMETER, detail))
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! The terms of the payment gateways, as operators write them.
+
+use raftpool_ledger::command::{GatewaySettings, Provider};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::values::Input::{Number, SomeOf, Text};
+use super::values::{Choice, SettingField, several};
+use crate::typed::trimmed;
+
+/// `[settings.gateway]`
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct GatewaySection {
+    /// Providers that miners can choose: "paypal" and "stripe". An empty list disables sales.
+    /// Buying coins may require a licence, and Stripe prohibits mining businesses without its
+    /// written consent.
+    #[serde(deserialize_with = "several")]
+    providers: Vec<Choice<Provider>>,
+    /// Three-letter code of the currency. The coin's price must be in the same currency.
+    currency: String,
+    /// Spread that is deducted from the price, in hundredths of a percent; at most 2000.
+    spread_bps: u32,
+    /// Proportional part of the fee, in hundredths of a percent; at most 2000.
+    fee_bps: u32,
+    /// Fixed part of the fee, in the currency's smallest unit, such as cents.
+    fee_minor: u64,
+    /// Minimum amount of a sale before the fee, in the currency's smallest unit.
+    min_minor: u64,
+    /// Maximum amount of the first sale to a destination, in the currency's smallest unit.
+    first_max_minor: u64,
+    /// Maximum amount of a sale, in the currency's smallest unit.
+    max_minor: u64,
+    /// Maximum total of all sales per UTC day, in the currency's smallest unit.
+    daily_limit_minor: u64,
+    /// Sales above this amount, in the currency's smallest unit, require operator approval. With 0,
+    /// every sale does.
+    approval_above_minor: u64,
+}
+
+impl Default for GatewaySection {
+    fn default() -> Self {
+        None::<Box<GatewaySettings>>.into()
+    }
+}
+
+impl From<GatewaySection> for Option<Box<GatewaySettings>> {
+    /// The defaults are stored as nothing, so that they do not require a finalized upgrade.
+    fn from(section: GatewaySection) -> Self {
+        let mut providers: Vec<i32> = section.providers.into_iter().map(i32::from).collect();
+        providers.sort_unstable();
+        providers.dedup();
+        let terms = GatewaySettings {
+            providers,
+            currency: trimmed(&section.currency).to_ascii_uppercase(),
+            spread_bps: section.spread_bps,
+            fee_bps: section.fee_bps,
+            fee_minor: section.fee_minor,
+            min_minor: section.min_minor,
+            first_max_minor: section.first_max_minor,
+            max_minor: section.max_minor,
+            daily_limit_minor: section.daily_limit_minor,
+            approval_above_minor: section.approval_above_minor,
+        };
+        (terms != default_terms()).then(|| Box::new(terms))
+    }
+}
+
+impl From<Option<Box<GatewaySettings>>> for GatewaySection {
+    fn from(held: Option<Box<GatewaySettings>>) -> Self {
+        let terms = held.map_or_else(default_terms, |terms| *terms);
+        let providers = terms.providers().map(Choice).collect();
+        Self {
+            providers,
+            currency: terms.currency,
+            spread_bps: terms.spread_bps,
+            fee_bps: terms.fee_bps,
+            fee_minor: terms.fee_minor,
+            min_minor: terms.min_minor,
+            first_max_minor: terms.first_max_minor,
+            max_minor: terms.max_minor,
+            daily_limit_minor: terms.daily_limit_minor,
+            approval_above_minor: terms.approval_above_minor,
+        }
+    }
+}
+
+/// The panel's inputs for the section. A dot in a key separates the section from its field.
+#[rustfmt::skip]
+pub(super) fn fields(group: &'static str) -> Vec<SettingField> {
+    const MINOR: &str = "In the currency’s smallest unit, such as cents.";
+    const PROVIDERS: &[(&str, &str)] = &[("paypal", "PayPal"), ("stripe", "Stripe")];
+    let rows = [
+        ("gateway.providers", SomeOf(PROVIDERS), "Providers offered",
+            "Buying coins may require a licence, and Stripe requires its written consent."),
+        ("gateway.currency", Text, "Currency", "Must be the currency of the coin’s price."),
+        ("gateway.spread_bps", Number(2), "Spread (%)", ""),
+        ("gateway.fee_bps", Number(2), "Sale fee (%)", ""),
+        ("gateway.fee_minor", Number(0), "Fixed sale fee", MINOR),
+        ("gateway.min_minor", Number(0), "Minimum sale", MINOR),
+        ("gateway.first_max_minor", Number(0), "Maximum first sale", MINOR),
+        ("gateway.max_minor", Number(0), "Maximum sale", MINOR),
+        ("gateway.daily_limit_minor", Number(0), "Sales budget per day", MINOR),
+        ("gateway.approval_above_minor", Number(0), "Approve sales above", MINOR),
+    ];
+    Vec::from(rows.map(|(key, input, label, hint)| {
+        SettingField { group, key, input, label: label.to_owned(), hint }
+    }))
+}
+
+fn default_terms() -> GatewaySettings {
+    GatewaySettings {
+        currency: "USD".into(),
+        spread_bps: 200,
+        min_minor: 500,
+        first_max_minor: 2_000,
+        max_minor: 50_000,
+        daily_limit_minor: 100_000,
+        ..GatewaySettings::default()
+    }
+}

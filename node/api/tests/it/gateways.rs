@@ -1,0 +1,202 @@
+//! Payment gateways over HTTP, with amounts that were worked out by hand.
+
+mod accounts;
+mod operators;
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use prometheus::Registry;
+use raftpool_api::{About, CoinParts, GatewayAccess, Onboarding};
+use raftpool_ledger::Clock;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    Account, AttemptSale, ConfirmDestination, GatewaySettings, MoveFunds, NoteSale, Price,
+    PriceAction, ReserveSale, SaleResult, SetPrice, Settings,
+};
+use raftpool_ledger::testing::{
+    SAMPLE_COIN, add_coin, change_settings, sample_coin, sample_coin_settings, sample_gateway,
+};
+use raftpool_ledger::view::LedgerView;
+use serde_json::{Value, json};
+
+use crate::browser::Browser;
+use crate::doubles::TestFacts;
+use crate::support::{TestControl, TestIssuer, TestPool};
+
+pub const CAROL: &str = "xet:carol";
+const EMAIL: &str = "carol@example.org";
+const ACCOUNT: &str = "/api/v1/account";
+const DAY_MS: u64 = 86_400_000;
+
+/// Stripe, at which only accounts in Germany complete their onboarding, and France is unreachable.
+pub struct TestGateways;
+
+impl GatewayAccess for TestGateways {
+    fn stripe_onboarding<'a>(
+        &'a self,
+        account: Option<&'a str>,
+        country: &'a str,
+        return_url: &'a str,
+    ) -> BoxFuture<'a, Result<Onboarding, String>> {
+        Box::pin(async move {
+            if country == "FR" {
+                return Err("cannot reach Stripe".to_owned());
+            }
+            let account = account.map_or_else(|| format!("acct_{country}"), str::to_owned);
+            let url = format!("https://stripe.example/{account}?return={return_url}");
+            Ok(Onboarding { account, url })
+        })
+    }
+
+    fn is_stripe_account_ready<'a>(
+        &'a self,
+        account: &'a str,
+    ) -> BoxFuture<'a, Result<bool, String>> {
+        Box::pin(async move { Ok(account == "acct_DE") })
+    }
+}
+
+/// Two coins at 50.00 are worth 98.00 after the spread; the fee is 0.25 + 0.98.
+fn terms(currency: &str) -> GatewaySettings {
+    GatewaySettings {
+        currency: currency.into(),
+        first_max_minor: 50_000,
+        ..sample_gateway()
+    }
+}
+
+/// Offers both providers for the default coin at 50 USD, a price that lasts for three days.
+pub fn offer(pool: &TestPool) -> Result<()> {
+    let settings = LedgerView::new(&pool.cluster.state()).settings()?;
+    pool.propose(change_settings(Settings {
+        gateway: Some(Box::new(terms("USD"))),
+        ..settings.context("no settings")?
+    }))?;
+    set_price(pool, "USD", 50)
+}
+
+fn set_price(pool: &TestPool, currency: &str, whole: u64) -> Result<()> {
+    let now_ms = pool.clock.now_ms();
+    let body = Body::SetPrice(SetPrice {
+        action: PriceAction::Override.into(),
+        price: Some(Price {
+            currency: currency.into(),
+            price_nano: whole * 1_000_000_000,
+            set_at_ms: now_ms,
+            expires_at_ms: now_ms + 3 * DAY_MS,
+        }),
+        reason: "test".into(),
+    });
+    pool.propose(body).map(drop)
+}
+
+fn fund(pool: &TestPool, miner: &str, amount_atomic: u64) -> Result<()> {
+    pool.credit(miner, "rig", 100)?;
+    let body = Body::MoveFunds(MoveFunds {
+        from: Account::Deposits.into(),
+        to: Account::Mature.into(),
+        miner: miner.into(),
+        amount_atomic,
+        reason: "test".into(),
+        allows_debt: false,
+    });
+    pool.propose(body).map(drop)
+}
+
+fn method_of(address: &str) -> String {
+    format!("{ACCOUNT}/addresses/{address}/payout-method")
+}
+
+fn paypal() -> Value {
+    json!({"provider": "paypal", "email": EMAIL})
+}
+
+/// A new account that owns an address with two coins.
+async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
+    fund(pool, miner, 200_000_000)?;
+    let browser = pool.register(name).await?;
+    browser.own(name, miner).await?;
+    Ok(browser)
+}
+
+/// The same, whose coins are in a reserved PayPal sale.
+pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> Result<Browser> {
+    let browser = owner(pool, name, miner).await?;
+    browser
+        .put(&method_of(miner), paypal())
+        .await?
+        .expect(204)?;
+    let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
+    pool.propose(Body::ConfirmDestination(ConfirmDestination {
+        miner: miner.into(),
+        destination_id: found.context("no destination")?.1.id,
+        reason: "test".into(),
+    }))?;
+    reserve(pool, miner, sale_id)?;
+    Ok(browser)
+}
+
+fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {
+    let body = Body::ReserveSale(ReserveSale {
+        term: 1,
+        sale_id,
+        miner: miner.into(),
+    });
+    pool.propose(body).map(drop)
+}
+
+pub fn attempt(pool: &TestPool, sale_id: u64) -> Result<()> {
+    let body = Body::AttemptSale(AttemptSale {
+        term: 1,
+        sale_id,
+        attempt: 1,
+    });
+    pool.propose(body).map(drop)
+}
+
+/// The provider's ID of the payment is a formula, which must stay text in a spreadsheet.
+fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
+    let body = Body::NoteSale(NoteSale {
+        term: 1,
+        sale_id,
+        result: result.into(),
+        provider_id: "=A1".into(),
+        provider_fee_minor: 25,
+        ..NoteSale::default()
+    });
+    pool.propose(body).map(drop)
+}
+
+/// A pool whose second coin has 12 decimals and is bought for 5,000 JPY; Carol has two of them.
+async fn with_yen() -> Result<TestPool> {
+    let parts = CoinParts {
+        id: SAMPLE_COIN,
+        live: Arc::new(TestFacts::default()),
+        control: Arc::new(TestControl::default()),
+        issuer: Arc::new(TestIssuer::second()),
+        about: About::default(),
+        registry: Registry::new(),
+    };
+    let pool = TestPool::supporting(parts, |config| config.request_timeout_ms = 60_000).await?;
+    pool.propose(add_coin(sample_coin(), sample_coin_settings()))?;
+    pool.in_coin(SAMPLE_COIN, || {
+        pool.propose(change_settings(Settings {
+            gateway: Some(Box::new(terms("JPY"))),
+            ..sample_coin_settings()
+        }))?;
+        set_price(&pool, "JPY", 5_000)?;
+        fund(&pool, CAROL, 2_000_000_000_000)
+    })?;
+    Ok(pool)
+}
+
+async fn read(who: &Browser, path: &str) -> Result<Value> {
+    who.get(path).await?.expect(200)
+}
+
+/// Some fields of an object, as a list.
+fn pick(object: &Value, fields: &[&str]) -> Value {
+    fields.iter().map(|field| object[*field].clone()).collect()
+}

@@ -1,0 +1,295 @@
+//! The leader's control loop for one coin and one provider.
+//!
+//! Every step starts from the ledger. Memory only sets the pace, so a new leader needs nothing from the
+//! old one. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the provider.
+
+mod alarms;
+mod reconcile;
+mod send;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_ledger::cluster::{ProposeError, ReadError, read};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{PauseGateway, Provider as ProviderId, ReserveSale};
+use raftpool_ledger::sales::{Gateway, Sale, provider_name};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError, command_name, compose};
+use raftpool_secrets::Keyring;
+
+use crate::{HOUR_MS, Metrics, Provider, ProviderError};
+
+pub use alarms::{Alarm, AlarmKind};
+
+const TICK: Duration = Duration::from_secs(1);
+const RESERVE_INTERVAL_MS: u64 = 10_000;
+/// The most due addresses that one step reads, of all providers, and the most that it reserves.
+const DUE_MAX: usize = 1_000;
+const RESERVATIONS_MAX: usize = 16;
+/// The interval between credential checks, and the wait for the next one after any failure.
+const CHECK_INTERVAL_MS: u64 = HOUR_MS;
+const RECHECK_MS: u64 = 30_000;
+
+/// What a [`Driver`] works with.
+#[derive(Clone)]
+pub struct DriverParts {
+    /// The provider that this driver is responsible for.
+    pub id: ProviderId,
+    /// Its client, or why this node has none.
+    pub provider: Result<Arc<dyn Provider>, String>,
+    /// Decrypts destinations; `None` on a node without accounts.
+    pub keys: Option<Arc<Keyring>>,
+    /// The coin's cluster handle.
+    pub cluster: Arc<dyn Cluster>,
+    /// The wall clock.
+    pub clock: Arc<dyn Clock>,
+    /// The coin's metrics.
+    pub metrics: Metrics,
+}
+
+/// Reserves, sends and reconciles sales while this node is the leader.
+pub struct Driver {
+    parts: DriverParts,
+    tenure: Tenure,
+}
+
+/// What this node remembers while it leads in one term.
+#[derive(Default)]
+struct Tenure {
+    /// `None` until the node has caught up with the log.
+    term: Option<u64>,
+    next_check_ms: u64,
+    next_reservation_ms: u64,
+    next_reconciliation_ms: u64,
+    /// By sale ID.
+    next_call_ms: BTreeMap<u64, u64>,
+    /// Since when and why the provider fails. No new request to pay is sent until a check passes.
+    failure: Option<(u64, ProviderError)>,
+    reconciliation_failure: Option<String>,
+}
+
+/// The ledger's records of this provider.
+#[derive(Default)]
+struct Snapshot {
+    is_offered: bool,
+    gateway: Gateway,
+    open: Vec<Sale>,
+}
+
+/// Why a step ended early.
+#[derive(Debug, thiserror::Error)]
+enum Interrupted {
+    #[error(transparent)]
+    Provider(#[from] ProviderError),
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+    #[error(transparent)]
+    Read(#[from] ReadError),
+}
+
+type Step<T = ()> = Result<T, Interrupted>;
+
+impl Driver {
+    /// A driver that has not started.
+    pub fn new(parts: DriverParts) -> Self {
+        Self {
+            parts,
+            tenure: Tenure::default(),
+        }
+    }
+
+    /// Steps once a second, and reports the current alarms after each step. It never returns, and can be
+    /// dropped at any point.
+    pub async fn run(mut self, mut report: impl FnMut(Vec<Alarm>) + Send) {
+        loop {
+            report(self.step().await);
+            tokio::time::sleep(TICK).await;
+        }
+    }
+
+    /// Does whatever is due, and returns what needs an operator. Only the leader does either.
+    pub async fn step(&mut self) -> Vec<Alarm> {
+        let (id, leadership) = (self.parts.id, self.parts.cluster.leadership());
+        if !leadership.is_leader() {
+            self.tenure = Tenure::default();
+            self.parts.metrics.observe(id, &Gateway::default(), &[]);
+            return Vec::new();
+        }
+        if let Err(error) = self.lead(leadership.term).await {
+            tracing::warn!(provider = provider_name(id), %error, "gateway step failed");
+            if let Interrupted::Provider(error) = error {
+                self.note_failure(error);
+            }
+        }
+        // An unreadable ledger has its own alert.
+        let snapshot = self.snapshot().unwrap_or_default();
+        self.parts
+            .metrics
+            .observe(id, &snapshot.gateway, &snapshot.open);
+        self.alarms(&snapshot)
+    }
+
+    async fn lead(&mut self, term: u64) -> Step {
+        let snapshot = self.snapshot()?;
+        let latest = snapshot.gateway.reconciliation.as_ref();
+        // Recent payments can still be reversed after the provider is no longer offered.
+        if !snapshot.is_needed() && latest.is_none_or(|latest| latest.payments == 0) {
+            return Ok(());
+        }
+        if self.tenure.term != Some(term) {
+            self.parts.cluster.linearize().await?;
+            self.tenure = Tenure {
+                term: Some(term),
+                ..Tenure::default()
+            };
+        }
+        self.check().await;
+        self.reconcile_if_due().await?;
+        self.reserve().await?;
+        let open = self.snapshot()?.open;
+        let is_open = |id: &u64| open.iter().any(|sale| sale.id == *id);
+        self.tenure.next_call_ms.retain(|id, _| is_open(id));
+        for sale in &open {
+            self.advance(sale).await?;
+        }
+        Ok(())
+    }
+
+    async fn check(&mut self) {
+        let Ok(provider) = self.parts.provider.clone() else {
+            return;
+        };
+        if self.now_ms() < self.tenure.next_check_ms {
+            return;
+        }
+        match provider.check().await {
+            Ok(()) => {
+                self.tenure.failure = None;
+                self.tenure.next_check_ms = self.now_ms() + CHECK_INTERVAL_MS;
+            }
+            Err(error) => {
+                let provider = provider_name(self.parts.id);
+                tracing::warn!(provider, %error, "cannot use the payment provider");
+                self.note_failure(error);
+            }
+        }
+    }
+
+    fn note_failure(&mut self, error: ProviderError) {
+        let now_ms = self.now_ms();
+        let since_ms = self.tenure.failure.take().map_or(now_ms, |it| it.0);
+        self.tenure.failure = Some((since_ms, error));
+        self.tenure.next_check_ms = now_ms + RECHECK_MS;
+    }
+
+    /// The provider, unless it is failing. An attempt that is bound to fail would only make a later
+    /// rejection inconclusive.
+    fn working_provider(&self) -> Option<Arc<dyn Provider>> {
+        let provider = self.parts.provider.clone().ok();
+        provider.filter(|_| self.tenure.failure.is_none())
+    }
+
+    async fn reserve(&mut self) -> Step {
+        let (id, now_ms) = (self.parts.id, self.now_ms());
+        let can_pay = self.working_provider().is_some() && self.parts.keys.is_some();
+        if !can_pay || now_ms < self.tenure.next_reservation_ms {
+            return Ok(());
+        }
+        self.tenure.next_reservation_ms = now_ms + RESERVE_INTERVAL_MS;
+        let due = self.view(|view| {
+            let mut due = Vec::new();
+            for miner in view.sales_due(now_ms, DUE_MAX)? {
+                if view
+                    .destination(&miner)?
+                    .is_some_and(|(_, it)| it.provider() == id)
+                {
+                    due.push(miner);
+                }
+            }
+            Ok(due)
+        })?;
+        for miner in due.into_iter().take(RESERVATIONS_MAX) {
+            let reserve = ReserveSale {
+                term: self.term(),
+                sale_id: self.view(|view| view.next_sale_id())?,
+                miner,
+            };
+            self.propose(Body::ReserveSale(reserve)).await?;
+        }
+        Ok(())
+    }
+
+    /// Keeps the reason of an earlier pause.
+    async fn pause(&self, reason: String) -> Step {
+        if self.snapshot()?.gateway.is_paused {
+            return Ok(());
+        }
+        tracing::error!(
+            provider = provider_name(self.parts.id),
+            reason,
+            "pausing the gateway"
+        );
+        let pause = PauseGateway {
+            provider: self.parts.id.into(),
+            paused: true,
+            until_reconciled: false,
+            reason,
+        };
+        self.propose(Body::PauseGateway(pause)).await.map(drop)
+    }
+
+    /// Returns whether the ledger accepted the command.
+    async fn propose(&self, body: Body) -> Step<bool> {
+        let (cluster, command) = (&self.parts.cluster, command_name(&body));
+        let author = format!("node {}", cluster.leadership().node_id);
+        let committed = cluster
+            .propose(compose(author, self.now_ms(), body))
+            .await?;
+        if let Outcome::Rejected(rejection) = committed.outcome {
+            tracing::warn!(command, %rejection, "gateway command rejected");
+            return Ok(false);
+        }
+        Ok(true)
+    }
+
+    fn snapshot(&self) -> Step<Snapshot> {
+        let id = self.parts.id;
+        self.view(|view| {
+            let settings = view.gateway_settings()?;
+            let is_offered = settings.providers().any(|offered| offered == id);
+            let mut open = view.open_sales()?;
+            open.retain(|sale| sale.provider() == id);
+            Ok(Snapshot {
+                is_offered,
+                gateway: view.gateway(id)?,
+                open,
+            })
+        })
+    }
+
+    fn view<T: Send>(
+        &self,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    ) -> Step<T> {
+        Ok(read(&*self.parts.cluster, |state| {
+            query(&LedgerView::new(state))
+        })?)
+    }
+
+    /// The term in which this node caught up. The ledger rejects it once another has begun.
+    fn term(&self) -> u64 {
+        self.tenure.term.unwrap_or_default()
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.parts.clock.now_ms()
+    }
+}
+
+impl Snapshot {
+    fn is_needed(&self) -> bool {
+        self.is_offered || !self.open.is_empty() || self.gateway.must_reconcile
+    }
+}

@@ -1,0 +1,115 @@
+//! What about a gateway needs an operator.
+
+use raftpool_ledger::command::SaleState;
+use raftpool_ledger::sales::{Sale, awaits_approval, provider_title};
+
+use super::{Driver, Snapshot};
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS, ProviderError};
+
+/// A shorter outage of the provider is not reported.
+const OUTAGE_MS_MIN: u64 = 5 * MINUTE_MS;
+const SENDING_MS_MAX: u64 = HOUR_MS;
+const SENT_MS_MAX: u64 = 2 * DAY_MS;
+/// The most sales that one alarm names.
+const NAMED_MAX: usize = 10;
+
+/// A kind of alarm. Each has its own runbook.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AlarmKind {
+    /// The leader cannot use the provider.
+    Unavailable,
+    /// The gateway is paused.
+    Paused,
+    /// A sale has an unknown outcome, or has had none for too long.
+    Unresolved,
+    /// A sale waits for approval.
+    ApprovalWanted,
+}
+
+impl AlarmKind {
+    /// The name of the fault in a node's report.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Unavailable => "gateway_unavailable",
+            Self::Paused => "gateway_paused",
+            Self::Unresolved => "sale_unresolved",
+            Self::ApprovalWanted => "sale_approval_wanted",
+        }
+    }
+}
+
+/// A condition that needs an operator.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Alarm {
+    /// What kind it is.
+    pub kind: AlarmKind,
+    /// One line that starts with the provider's name.
+    pub detail: String,
+}
+
+impl Driver {
+    pub(super) fn alarms(&self, snapshot: &Snapshot) -> Vec<Alarm> {
+        let (gateway, open, now_ms) = (&snapshot.gateway, &snapshot.open, self.now_ms());
+        let is_unresolved = |sale: &Sale| {
+            let age_ms = now_ms.saturating_sub(sale.changed_at_ms);
+            match sale.state() {
+                SaleState::Sending => age_ms > SENDING_MS_MAX,
+                SaleState::Sent => age_ms > SENT_MS_MAX,
+                state => state == SaleState::Unknown,
+            }
+        };
+        let paused = gateway.is_paused.then(|| match gateway.holds_payouts {
+            true => format!(
+                "paused, and on-chain payouts wait for its reconciliation: {}",
+                gateway.reason
+            ),
+            false => format!("paused: {}", gateway.reason),
+        });
+        let obstacle = self.obstacle(open).filter(|_| snapshot.is_needed());
+        let unresolved = named("sales without a known outcome", open, is_unresolved);
+        let unapproved = named("sales that need approval", open, awaits_approval);
+        let found = [
+            (AlarmKind::Unavailable, obstacle),
+            (AlarmKind::Paused, paused),
+            (AlarmKind::Unresolved, unresolved),
+            (AlarmKind::ApprovalWanted, unapproved),
+        ];
+        let title = provider_title(self.parts.id);
+        let alarm = |(kind, detail): (AlarmKind, Option<String>)| {
+            let detail = format!("{title}: {}", detail?);
+            Some(Alarm { kind, detail })
+        };
+        found.into_iter().filter_map(alarm).collect()
+    }
+
+    fn obstacle(&self, open: &[Sale]) -> Option<String> {
+        if let Err(cause) = &self.parts.provider {
+            return Some(format!("the leader cannot pay: {cause}"));
+        }
+        let is_unreadable = |sale: &Sale| {
+            matches!(sale.state(), SaleState::Reserved | SaleState::Sending)
+                && self.payment(sale).is_none()
+        };
+        if self.parts.keys.is_none() || open.iter().any(is_unreadable) {
+            return Some("the leader cannot decrypt destinations; check accounts.key_file".into());
+        }
+        if let Some((since_ms, error)) = &self.tenure.failure {
+            let is_lasting = self.now_ms() >= since_ms + OUTAGE_MS_MIN;
+            if is_lasting || matches!(error, ProviderError::Denied(_)) {
+                return Some(format!("cannot use the provider: {error}"));
+            }
+        }
+        let failure = self.tenure.reconciliation_failure.as_ref()?;
+        Some(format!("cannot reconcile: {failure}"))
+    }
+}
+
+fn named(heading: &str, sales: &[Sale], is_wanted: impl Fn(&Sale) -> bool) -> Option<String> {
+    let wanted = sales.iter().filter(|sale| is_wanted(sale));
+    let mut ids: Vec<String> = wanted.map(|sale| sale.id.to_string()).collect();
+    if ids.len() > NAMED_MAX {
+        let more = ids.split_off(NAMED_MAX).len();
+        ids.push(format!("and {more} more"));
+    }
+    (!ids.is_empty()).then(|| format!("{heading}: {}", ids.join(", ")))
+}

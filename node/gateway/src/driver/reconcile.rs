@@ -1,0 +1,299 @@
+//! Compares the ledger's sales with the provider's list of payments, by key.
+//!
+//! Each run judges what happened since the previous one, up to the time for which the list is complete.
+//! A period with differences is judged again until it is clean or an operator resumes the gateway.
+//! Reversals are looked for in a longer period. Keys of other coins and other pools are ignored.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ReconcileGateway, RecordSale, SaleState};
+use raftpool_ledger::sales::{
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, key_prefix, provider_name, state_name,
+};
+
+use super::send::net_amount;
+use super::{Driver, Snapshot, Step};
+use crate::{DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
+
+const INTERVAL_MS: u64 = DAY_MS;
+/// The interval after a failure, and while differences or a restore keep the gateway paused.
+const RETRY_MS: u64 = 15 * MINUTE_MS;
+/// Longer than PayPal keeps an unclaimed payment.
+const HISTORY_MS: u64 = 35 * DAY_MS;
+/// Allows for the provider's clock and for requests in progress.
+const MARGIN_MS: u64 = 10 * MINUTE_MS;
+const PAGE_SALES: usize = 500;
+
+/// One run.
+struct Comparison<'a> {
+    provider: &'a dyn Provider,
+    period: Range<u64>,
+    /// Whether the ledger may have lost sales.
+    is_restored: bool,
+}
+
+impl Driver {
+    pub(super) async fn reconcile_if_due(&mut self) -> Step {
+        let now_ms = self.now_ms();
+        let Some(provider) = self.working_provider() else {
+            return Ok(());
+        };
+        let snapshot = self.snapshot()?;
+        let gateway = &snapshot.gateway;
+        let is_urgent = gateway.must_reconcile || has_open_differences(gateway);
+        let due_ms = gateway.reconciled_at_ms + if is_urgent { RETRY_MS } else { INTERVAL_MS };
+        if now_ms < due_ms.max(self.tenure.next_reconciliation_ms) {
+            return Ok(());
+        }
+        self.tenure.next_reconciliation_ms = now_ms + RETRY_MS;
+        let result = self.reconcile(&*provider, &snapshot).await;
+        self.tenure.reconciliation_failure = result.as_ref().err().map(ToString::to_string);
+        result
+    }
+
+    async fn reconcile(&self, provider: &dyn Provider, snapshot: &Snapshot) -> Step {
+        let (now_ms, gateway) = (self.now_ms(), &snapshot.gateway);
+        let since_ms = period_start(gateway, now_ms);
+        let starts = snapshot.open.iter().map(|sale| sale.reserved_at_ms);
+        let from_ms = starts.fold(since_ms.min(now_ms.saturating_sub(HISTORY_MS)), u64::min);
+        let Some(settings) = self.view(|view| view.settings())? else {
+            return Ok(());
+        };
+        let prefix = key_prefix(&settings);
+        let listing = provider
+            .list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms)
+            .await?;
+        let until_ms = listing
+            .complete_until_ms
+            .min(now_ms)
+            .saturating_sub(MARGIN_MS);
+        if until_ms <= since_ms {
+            return Ok(());
+        }
+        // A deposed leader must not compare the list with a stale ledger.
+        self.parts.cluster.linearize().await?;
+        let comparison = Comparison {
+            provider,
+            period: since_ms..until_ms,
+            is_restored: gateway.must_reconcile,
+        };
+        let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
+        for payment in &listing.payments {
+            by_key
+                .entry(payment.key.as_str())
+                .or_default()
+                .push(payment);
+        }
+        let mut differences = self.unlisted(&by_key, from_ms, &comparison.period)?;
+        for payments in by_key.values() {
+            let difference = self.compare(&comparison, payments).await?;
+            differences.extend(difference);
+        }
+        if !differences.is_empty() {
+            let (provider, count) = (provider_name(self.parts.id), differences.len());
+            tracing::error!(
+                provider,
+                count,
+                "the ledger differs from the provider's records"
+            );
+        }
+        differences.truncate(DIFFERENCES_MAX);
+        let result = ReconcileGateway {
+            provider: self.parts.id.into(),
+            since_ms,
+            until_ms,
+            payments: listing.payments.len() as u64,
+            differences,
+        };
+        self.propose(Body::ReconcileGateway(result)).await.map(drop)
+    }
+
+    /// The sales that were recorded as paid in the period, and that the provider does not list.
+    fn unlisted(
+        &self,
+        listed: &BTreeMap<&str, Vec<&Listed>>,
+        from_ms: u64,
+        period: &Range<u64>,
+    ) -> Step<Vec<String>> {
+        let (mut differences, mut before) = (Vec::new(), None);
+        loop {
+            let sales = self.view(|view| view.sales(before, PAGE_SALES))?;
+            for sale in &sales {
+                // A sale that was recorded after a restore is out of chronological order.
+                if sale.reserved_at_ms < from_ms && !sale.is_restored {
+                    return Ok(differences);
+                }
+                let is_paid = sale.provider() == self.parts.id && sale.state() == SaleState::Paid;
+                let is_covered =
+                    sale.reserved_at_ms >= from_ms && period.contains(&sale.changed_at_ms);
+                if is_paid && is_covered && !listed.contains_key(sale.key.as_str()) {
+                    differences.push(format!(
+                        "sale {} is paid, but the provider does not list it",
+                        sale.id
+                    ));
+                }
+            }
+            match sales.last() {
+                Some(last) => before = Some(last.id),
+                None => return Ok(differences),
+            }
+        }
+    }
+
+    /// Compares the payments that have one key with the ledger, and returns the difference.
+    async fn compare(&self, run: &Comparison<'_>, payments: &[&Listed]) -> Step<Option<String>> {
+        let live: Vec<&Listed> = payments.iter().copied().filter(|it| is_live(it)).collect();
+        let Some(payment) = live.first().or(payments.first()).copied() else {
+            return Ok(None);
+        };
+        let (key, amount) = (&payment.key, &payment.amount);
+        let is_new = payments.iter().any(|it| it.created_ms >= run.period.start);
+        if live.len() > 1 && is_new {
+            return Ok(Some(format!(
+                "the provider has {} payments with key {key}",
+                live.len()
+            )));
+        }
+        let sale = self.view(|view| view.sale_by_key(key))?;
+        let is_lost = match &sale {
+            Some(sale) => sale.is_restored && sale.state() == SaleState::Unknown,
+            None => is_new,
+        };
+        if is_lost && run.is_restored && self.record(payment, sale.as_ref()).await? {
+            return Ok(None);
+        }
+        match sale {
+            Some(sale) => self.compare_sale(run, &sale, payment).await,
+            None if is_new && is_live(payment) => Ok(Some(format!(
+                "the ledger has no sale for payment {} of {amount} with key {key}",
+                payment.reference
+            ))),
+            None => Ok(None),
+        }
+    }
+
+    async fn compare_sale(
+        &self,
+        run: &Comparison<'_>,
+        sale: &Sale,
+        payment: &Listed,
+    ) -> Step<Option<String>> {
+        let (state, period) = (sale.state(), &run.period);
+        let is_same_amount = net_amount(sale).as_ref() == Some(&payment.amount);
+        let is_new = sale.changed_at_ms.max(payment.created_ms) >= period.start;
+        // The list may not reflect a later change yet.
+        let is_settled = sale.changed_at_ms < period.end;
+        let is_different = match (state, payment.status) {
+            (SaleState::Sent, _) | (SaleState::Paid, Status::Returned | Status::Reversed) => {
+                return self.refresh(run, sale, payment).await;
+            }
+            (SaleState::Paid, _) => is_new && !is_same_amount,
+            // These coins are back in a balance, from which they could be paid again.
+            (SaleState::Returned, Status::Paid) => is_new,
+            (SaleState::Returned, Status::Pending) => is_new && (is_settled || run.is_restored),
+            (SaleState::Reversed, Status::Paid) => is_new && is_settled,
+            (SaleState::Reserved, _) => true,
+            // The others are in progress, or already wait for an operator.
+            _ => false,
+        };
+        Ok(is_different.then(|| difference(sale, payment)))
+    }
+
+    /// Brings a sale up to date. The list counts only if the payment cannot be looked up.
+    async fn refresh(
+        &self,
+        run: &Comparison<'_>,
+        sale: &Sale,
+        payment: &Listed,
+    ) -> Step<Option<String>> {
+        let is_paid = sale.state() == SaleState::Paid;
+        if !is_paid && payment.status == Status::Pending {
+            return Ok(None);
+        }
+        let record = match run.provider.look_up(&sale.provider_id).await {
+            Ok(Some(record)) => record,
+            Ok(None) => Record {
+                reference: sale.provider_id.clone(),
+                payment: None,
+                status: payment.status,
+                fee: None,
+                is_pool_at_fault: false,
+            },
+            // Polling will try again, but nothing polls a paid sale.
+            Err(_) => return Ok(is_paid.then(|| difference(sale, payment))),
+        };
+        if !is_paid || record.status != Status::Paid {
+            self.conclude(sale, &record).await?;
+        }
+        Ok(None)
+    }
+
+    /// Records a payment that a restored ledger lacks, and returns whether that succeeded.
+    async fn record(&self, payment: &Listed, known: Option<&Sale>) -> Step<bool> {
+        let miner = match known {
+            Some(sale) => Some(sale.miner.clone()),
+            None => self.view(|view| view.miner_of_key(&payment.key))?,
+        };
+        let currency = &payment.amount.currency;
+        let (Some(miner), Some(net_minor)) = (miner, payment.amount.minor(fiat_decimals(currency)))
+        else {
+            return Ok(false);
+        };
+        let state = match payment.status {
+            Status::Pending | Status::Unclaimed => SaleState::Sent,
+            Status::Paid => SaleState::Paid,
+            Status::Returned | Status::Reversed => SaleState::Returned,
+        };
+        let record = RecordSale {
+            provider: self.parts.id.into(),
+            key: payment.key.clone(),
+            miner,
+            currency: currency.clone(),
+            net_minor,
+            provider_id: payment.reference.clone(),
+            provider_fee_minor: 0,
+            state: state.into(),
+            created_at_ms: payment.created_ms.min(self.now_ms()),
+            reason: "listed by the provider after a restore".into(),
+        };
+        self.propose(Body::RecordSale(record)).await
+    }
+}
+
+/// Whether the recipient has the money or may still get it.
+fn is_live(payment: &Listed) -> bool {
+    !matches!(payment.status, Status::Returned | Status::Reversed)
+}
+
+fn difference(sale: &Sale, payment: &Listed) -> String {
+    let theirs = match payment.status {
+        Status::Pending | Status::Unclaimed => "pending",
+        Status::Paid => "paid",
+        Status::Returned | Status::Reversed => "returned",
+    };
+    let (id, ours) = (sale.id, state_name(sale.state()));
+    format!(
+        "sale {id} is {ours}, but the provider lists {} as {theirs}",
+        payment.amount
+    )
+}
+
+/// Resuming the gateway accepts its differences.
+fn has_open_differences(gateway: &Gateway) -> bool {
+    let latest = gateway.reconciliation.as_ref();
+    gateway.is_paused && latest.is_some_and(|latest| !latest.differences.is_empty())
+}
+
+fn period_start(gateway: &Gateway, now_ms: u64) -> u64 {
+    let start_ms = match &gateway.reconciliation {
+        Some(latest) if has_open_differences(gateway) => latest.since_ms,
+        Some(latest) => latest.until_ms,
+        None => now_ms.saturating_sub(HISTORY_MS),
+    };
+    match gateway.must_reconcile {
+        true => start_ms.min(gateway.lost_since_ms.saturating_sub(MARGIN_MS)),
+        false => start_ms,
+    }
+}

@@ -1,0 +1,244 @@
+//! Takes one open sale a step further.
+//!
+//! Coins return to the balance only on proof that nothing was paid: the rejection of a sale's only
+//! attempt, or the provider's own record of the payment. Anything else is repeated under the same key
+//! while the provider keeps it, and then left to an operator.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult, SaleState};
+use raftpool_ledger::sales::{Sale, SaleStep, fiat_decimals};
+use raftpool_secrets::Purpose;
+
+use super::{Driver, Step};
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money, Payment, Provider, ProviderError, Record, Status};
+
+const RETRY_FIRST_MS: u64 = 5_000;
+const RETRY_MAX_MS: u64 = 10 * MINUTE_MS;
+/// A committed attempt that is older is not sent, because its key may expire before it arrives.
+const ATTEMPT_LIFETIME_MS: u64 = MINUTE_MS;
+/// An unclaimed payment would otherwise give the miner a free 30-day option on the coin's price.
+const UNCLAIMED_MS_MAX: u64 = DAY_MS;
+
+impl Driver {
+    pub(super) async fn advance(&mut self, sale: &Sale) -> Step {
+        let now_ms = self.now_ms();
+        let next_call_ms = self.tenure.next_call_ms.get(&sale.id).copied();
+        if next_call_ms.is_some_and(|next_ms| now_ms < next_ms) {
+            return Ok(());
+        }
+        let step = self.view(|view| view.sale_step(sale, now_ms))?;
+        let wait_ms = match step {
+            SaleStep::Wait => return Ok(()),
+            SaleStep::Poll if now_ms >= sale.changed_at_ms + HOUR_MS => HOUR_MS,
+            SaleStep::Poll | SaleStep::GiveUp => MINUTE_MS,
+            SaleStep::Attempt(_) | SaleStep::Cancel(_) => RETRY_FIRST_MS,
+        };
+        self.tenure.next_call_ms.insert(sale.id, now_ms + wait_ms);
+        match (step, self.parts.provider.clone()) {
+            (SaleStep::Cancel(reason), _) => {
+                self.note(self.result(sale, SaleResult::Cancelled, reason))
+                    .await
+            }
+            (SaleStep::Attempt(attempt), _) => self.attempt(sale, attempt).await,
+            (SaleStep::GiveUp, Ok(provider)) => {
+                if self.adopt(&*provider, sale).await? {
+                    return Ok(());
+                }
+                let reason = "no outcome was reported before the idempotency key could expire";
+                self.note(self.result(sale, SaleResult::Unknown, reason))
+                    .await
+            }
+            (SaleStep::Poll, Ok(provider)) => self.poll(&*provider, sale).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// `None` if this node cannot decrypt the destination.
+    pub(super) fn payment(&self, sale: &Sale) -> Option<Payment> {
+        let (keys, user) = (self.parts.keys.as_ref()?, sale.user_id.to_be_bytes());
+        let plain = keys.open(Purpose::DESTINATION, &user, &sale.sealed_destination);
+        Some(Payment {
+            key: sale.key.clone(),
+            destination: String::from_utf8(plain.ok()?).ok()?,
+            amount: net_amount(sale)?,
+        })
+    }
+
+    async fn attempt(&self, sale: &Sale, attempt: u32) -> Step {
+        let (Some(provider), Some(payment)) = (self.working_provider(), self.payment(sale)) else {
+            return Ok(());
+        };
+        let backoff_ms = RETRY_MAX_MS.min(RETRY_FIRST_MS << sale.attempts.saturating_sub(1).min(8));
+        if sale.attempts > 0 && self.now_ms() < sale.last_attempt_ms + backoff_ms {
+            return Ok(());
+        }
+        // Stripe would replay an internal error even if it has made the transfer.
+        if sale.attempts > 0 && self.adopt(&*provider, sale).await? {
+            return Ok(());
+        }
+        let deadline_ms = self.now_ms() + ATTEMPT_LIFETIME_MS;
+        let command = AttemptSale {
+            term: self.term(),
+            sale_id: sale.id,
+            attempt,
+        };
+        if !self.propose(Body::AttemptSale(command)).await? || self.now_ms() > deadline_ms {
+            return Ok(());
+        }
+        let response = provider.pay(&payment).await;
+        self.parts
+            .metrics
+            .count_attempt(self.parts.id, response.as_ref().err());
+        match response {
+            Ok(reference) => self.accepted(&*provider, sale, &reference).await,
+            Err(error) => self.failed(sale, error).await,
+        }
+    }
+
+    /// Records the payment that the provider has under the sale's key, and returns whether there is any.
+    async fn adopt(&self, provider: &dyn Provider, sale: &Sale) -> Step<bool> {
+        match provider.find(&sale.key).await {
+            Ok(None) => return Ok(false),
+            Ok(Some(reference)) => self.accepted(provider, sale, &reference).await?,
+            Err(ProviderError::KeyUsed) => self.failed(sale, ProviderError::KeyUsed).await?,
+            // The rejection of a search says nothing about the payment.
+            Err(error) => return Err(error.into()),
+        }
+        Ok(true)
+    }
+
+    async fn accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
+        let sent = NoteSale {
+            provider_id: reference.to_owned(),
+            ..self.result(sale, SaleResult::Sent, "")
+        };
+        self.note(sent).await?;
+        match provider.look_up(reference).await? {
+            Some(record) => self.conclude(sale, &record).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn failed(&self, sale: &Sale, error: ProviderError) -> Step {
+        let reason = error.to_string();
+        let (result, is_destination_at_fault) = match error {
+            ProviderError::Unavailable(_) | ProviderError::Unknown(_) => return Err(error.into()),
+            ProviderError::Denied(_) => return self.pause_for(sale, &reason).await,
+            // The ledger returns the coins only if this was the only attempt.
+            ProviderError::Rejected(_) => (SaleResult::Declined, true),
+            ProviderError::InsufficientFunds => (SaleResult::Declined, false),
+            ProviderError::KeyUsed => (SaleResult::Unknown, false),
+        };
+        if !is_destination_at_fault {
+            self.pause_for(sale, &reason).await?;
+        }
+        let note = NoteSale {
+            is_destination_at_fault,
+            ..self.result(sale, result, &reason)
+        };
+        self.note(note).await
+    }
+
+    async fn poll(&self, provider: &dyn Provider, sale: &Sale) -> Step {
+        let reference = sale.provider_id.as_str();
+        let Some(record) = provider.look_up(reference).await? else {
+            return Ok(());
+        };
+        let is_overdue = self.now_ms() >= sale.changed_at_ms + UNCLAIMED_MS_MAX;
+        if record.status != Status::Unclaimed || !is_overdue || !self.is_of(sale, &record) {
+            return self.conclude(sale, &record).await;
+        }
+        // The recipient may claim it at the same moment, so only the record counts.
+        let cancelled = provider.cancel(reference).await;
+        if let Some(record) = provider.look_up(reference).await? {
+            self.conclude(sale, &record).await?;
+        }
+        Ok(cancelled?)
+    }
+
+    /// Records what the provider says about a sale that it has accepted.
+    pub(super) async fn conclude(&self, sale: &Sale, record: &Record) -> Step {
+        let was_paid = sale.state() == SaleState::Paid;
+        let (result, reason, needs_operator) = match record.status {
+            _ if !self.is_of(sale, record) => {
+                let reason = "the provider has a different payment under this key";
+                (SaleResult::Unknown, reason, true)
+            }
+            Status::Pending | Status::Unclaimed => return Ok(()),
+            Status::Paid => (SaleResult::Paid, "", false),
+            Status::Returned if !was_paid && record.is_pool_at_fault => (
+                SaleResult::Failed,
+                "the provider could not pay from the pool's account",
+                true,
+            ),
+            Status::Returned if !was_paid => (
+                SaleResult::Failed,
+                "the payment failed or was not claimed",
+                false,
+            ),
+            Status::Returned | Status::Reversed => (
+                SaleResult::Reversed,
+                "the provider reversed the payment",
+                true,
+            ),
+        };
+        // First, so that a crash between the two commands cannot lose the alarm.
+        if needs_operator {
+            self.pause_for(sale, reason).await?;
+        }
+        let fee = record
+            .fee
+            .as_ref()
+            .filter(|fee| fee.currency == sale.currency);
+        let fee_minor = fee.and_then(|fee| fee.minor(fiat_decimals(&sale.currency)));
+        let note = NoteSale {
+            provider_id: record.reference.clone(),
+            provider_fee_minor: fee_minor.unwrap_or(0),
+            is_destination_at_fault: result == SaleResult::Failed && !needs_operator,
+            ..self.result(sale, result, reason)
+        };
+        self.note(note).await
+    }
+
+    /// Compares as much as both sides know: a closed sale has no destination.
+    fn is_of(&self, sale: &Sale, record: &Record) -> bool {
+        let Some(theirs) = &record.payment else {
+            return true;
+        };
+        let is_same = |ours: Payment| ours.destination.eq_ignore_ascii_case(&theirs.destination);
+        theirs.key == sale.key
+            && net_amount(sale).as_ref() == Some(&theirs.amount)
+            && self.payment(sale).is_none_or(is_same)
+    }
+
+    async fn pause_for(&self, sale: &Sale, reason: &str) -> Step {
+        self.pause(format!("sale {}: {reason}", sale.id)).await
+    }
+
+    fn result(&self, sale: &Sale, result: SaleResult, reason: &str) -> NoteSale {
+        NoteSale {
+            term: self.term(),
+            sale_id: sale.id,
+            result: result.into(),
+            reason: reason.to_owned(),
+            ..NoteSale::default()
+        }
+    }
+
+    async fn note(&self, note: NoteSale) -> Step {
+        let (sale_id, result) = (note.sale_id, note.result());
+        if self.propose(Body::NoteSale(note)).await? {
+            tracing::info!(sale_id, ?result, "sale updated");
+        }
+        Ok(())
+    }
+}
+
+/// What the miner receives.
+pub(super) fn net_amount(sale: &Sale) -> Option<Money> {
+    Money::from_minor(
+        &sale.currency,
+        sale.net_minor,
+        fiat_decimals(&sale.currency),
+    )
+}

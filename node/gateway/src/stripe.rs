@@ -1,0 +1,277 @@
+//! Stripe Connect: transfers to connected accounts, and the onboarding of those accounts.
+//!
+//! Stripe keeps an idempotency key for 24 hours and replays its first response, even an internal error.
+//! The key is therefore also the transfer's group, by which the transfer can be found at any time.
+
+use serde_json::Value;
+
+use crate::Money;
+use crate::provider::{Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status};
+use crate::transport::{
+    FORM, PAGES_MAX, Response, Transport, form, identifier, malformed, path_of, too_many_pages,
+};
+
+const API_VERSION: &str = "2026-10-28.endive";
+const TRANSFERS: &str = "/v1/transfers";
+const ACCOUNTS: &str = "/v1/accounts";
+
+/// A client of one Stripe platform account.
+pub struct Stripe {
+    transport: Transport,
+    authorization: String,
+}
+
+impl Stripe {
+    /// The API. The key selects production or a sandbox.
+    pub const URL: &str = "https://api.stripe.com";
+
+    /// Creates a client without contacting Stripe.
+    pub fn new(transport: Transport, secret_key: &str) -> Self {
+        Self {
+            transport,
+            authorization: format!("Bearer {secret_key}"),
+        }
+    }
+
+    /// Creates a connected account that can only receive transfers, and returns its ID. An empty
+    /// `country` means the platform's.
+    ///
+    /// # Errors
+    /// See [`ProviderError`]. An account whose ID is lost is never used.
+    pub async fn create_account(&self, country: &str) -> Result<String, ProviderError> {
+        let mut fields = vec![
+            ("type", "express"),
+            ("capabilities[transfers][requested]", "true"),
+        ];
+        if !country.is_empty() {
+            fields.push(("country", country));
+            // Stripe offers the recipient agreement only outside the platform's own country.
+            if self.get("/v1/account").await?["country"] != country {
+                fields.push(("tos_acceptance[service_agreement]", "recipient"));
+            }
+        }
+        identifier(&self.post(ACCOUNTS, &fields, None).await?["id"])
+    }
+
+    /// A single-use link to Stripe's onboarding form, which expires within minutes.
+    ///
+    /// # Errors
+    /// See [`ProviderError`].
+    pub async fn onboarding_url(
+        &self,
+        account: &str,
+        return_url: &str,
+    ) -> Result<String, ProviderError> {
+        let fields = [
+            ("account", account),
+            ("type", "account_onboarding"),
+            ("refresh_url", return_url),
+            ("return_url", return_url),
+        ];
+        let link = self.post("/v1/account_links", &fields, None).await?;
+        let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
+        let url = link["url"].as_str().filter(is_web);
+        url.map(str::to_owned).ok_or_else(malformed)
+    }
+
+    /// Whether a connected account can receive transfers.
+    ///
+    /// # Errors
+    /// See [`ProviderError`].
+    pub async fn is_account_ready(&self, account: &str) -> Result<bool, ProviderError> {
+        let account = self.get(&path_of(ACCOUNTS, account)?).await?;
+        Ok(account["capabilities"]["transfers"] == "active")
+    }
+
+    async fn get(&self, path: &str) -> Result<Value, ProviderError> {
+        let headers = self.headers();
+        success(self.transport.send(path, &headers, None).await?)
+    }
+
+    async fn post(
+        &self,
+        path: &str,
+        fields: &[(&str, &str)],
+        key: Option<&str>,
+    ) -> Result<Value, ProviderError> {
+        let mut headers = self.headers();
+        headers.push(("content-type", FORM));
+        if let Some(key) = key {
+            headers.push(("idempotency-key", key));
+        }
+        success(
+            self.transport
+                .send(path, &headers, Some(form(fields)))
+                .await?,
+        )
+    }
+
+    fn headers(&self) -> Vec<(&'static str, &str)> {
+        vec![
+            ("authorization", self.authorization.as_str()),
+            ("stripe-version", API_VERSION),
+        ]
+    }
+
+    /// One page of transfers, and whether there are more.
+    async fn transfers(&self, query: String) -> Result<(Vec<Value>, bool), ProviderError> {
+        let page = self.get(&format!("{TRANSFERS}?{query}")).await?;
+        let transfers = page["data"].as_array().ok_or_else(malformed)?;
+        let has_more = page["has_more"].as_bool().ok_or_else(malformed)?;
+        Ok((transfers.clone(), has_more))
+    }
+}
+
+impl Provider for Stripe {
+    fn check(&self) -> Call<'_, ()> {
+        Box::pin(async move { self.transfers("limit=1".into()).await.map(drop) })
+    }
+
+    fn pay<'a>(&'a self, payment: &'a Payment) -> Call<'a, String> {
+        Box::pin(async move {
+            let amount = payment.amount.minor(decimals(&payment.amount.currency));
+            let amount =
+                amount.ok_or_else(|| ProviderError::Rejected("fractional amount".into()))?;
+            let amount = amount.to_string();
+            let currency = payment.amount.currency.to_ascii_lowercase();
+            let fields = [
+                ("amount", amount.as_str()),
+                ("currency", currency.as_str()),
+                ("destination", payment.destination.as_str()),
+                ("transfer_group", payment.key.as_str()),
+            ];
+            let key = Some(payment.key.as_str());
+            identifier(&self.post(TRANSFERS, &fields, key).await?["id"])
+        })
+    }
+
+    fn find<'a>(&'a self, key: &'a str) -> Call<'a, Option<String>> {
+        Box::pin(async move {
+            let query = form(&[("transfer_group", key), ("limit", "2")]);
+            match self.transfers(query).await?.0.as_slice() {
+                [] => Ok(None),
+                [transfer] => identifier(&transfer["id"]).map(Some),
+                _ => Err(ProviderError::KeyUsed),
+            }
+        })
+    }
+
+    fn look_up<'a>(&'a self, reference: &'a str) -> Call<'a, Option<Record>> {
+        Box::pin(async move {
+            let transfer = self.get(&path_of(TRANSFERS, reference)?).await?;
+            let (payment, status) = read(&transfer).ok_or_else(malformed)?;
+            Ok(Some(Record {
+                reference: reference.to_owned(),
+                payment: Some(payment),
+                status,
+                // Stripe bills Connect fees monthly, not with the transfer.
+                fee: None,
+                is_pool_at_fault: false,
+            }))
+        })
+    }
+
+    fn cancel<'a>(&'a self, _reference: &'a str) -> Call<'a, ()> {
+        Box::pin(async {
+            Err(ProviderError::Rejected(
+                "a transfer is never unclaimed".into(),
+            ))
+        })
+    }
+
+    fn list<'a>(&'a self, key_prefix: &'a str, from_ms: u64, to_ms: u64) -> Call<'a, Listing> {
+        Box::pin(async move {
+            let period = form(&[
+                ("created[gte]", (from_ms / 1_000).to_string().as_str()),
+                ("created[lte]", (to_ms / 1_000).to_string().as_str()),
+                ("limit", "100"),
+            ]);
+            let (mut query, mut payments) = (period.clone(), Vec::new());
+            for _ in 0..PAGES_MAX {
+                let (transfers, has_more) = self.transfers(query).await?;
+                for transfer in &transfers {
+                    let key = transfer["transfer_group"].as_str().unwrap_or_default();
+                    if key.starts_with(key_prefix) {
+                        payments.push(listed(transfer).ok_or_else(malformed)?);
+                    }
+                }
+                if !has_more {
+                    return Ok(Listing {
+                        payments,
+                        complete_until_ms: to_ms,
+                    });
+                }
+                let last = identifier(&transfers.last().ok_or_else(malformed)?["id"])?;
+                query = format!("{period}&starting_after={last}");
+            }
+            Err(too_many_pages())
+        })
+    }
+}
+
+/// Stripe counts HUF, ISK, TWD and UGX in hundredths, although they have no smaller unit in use.
+fn decimals(currency: &str) -> u32 {
+    match currency.to_ascii_uppercase().as_str() {
+        "BIF" | "CLP" | "DJF" | "GNF" | "JPY" | "KMF" | "KRW" | "MGA" | "PYG" | "RWF" | "VND"
+        | "VUV" | "XAF" | "XOF" | "XPF" => 0,
+        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => 3,
+        _ => 2,
+    }
+}
+
+fn success(response: Response) -> Result<Value, ProviderError> {
+    if response.is_success() {
+        return Ok(response.body);
+    }
+    let error = &response.body["error"];
+    let summary = response.summary(&error["code"]);
+    let retry = response.headers.get("stripe-should-retry");
+    let should_retry = retry.is_some_and(|value| value == "true");
+    Err(
+        match (response.status, error["type"].as_str().unwrap_or_default()) {
+            (401 | 403, _) => ProviderError::Denied(summary),
+            (429, _) => ProviderError::Unavailable(summary),
+            _ if should_retry => ProviderError::Unknown(summary),
+            (400, "idempotency_error") => ProviderError::KeyUsed,
+            (400 | 402, _) if error["code"] == "balance_insufficient" => {
+                ProviderError::InsufficientFunds
+            }
+            (400 | 402 | 404, "invalid_request_error") => ProviderError::Rejected(summary),
+            _ => ProviderError::Unknown(summary),
+        },
+    )
+}
+
+fn read(transfer: &Value) -> Option<(Payment, Status)> {
+    let currency = transfer["currency"].as_str()?;
+    let payment = Payment {
+        key: transfer["transfer_group"]
+            .as_str()
+            .unwrap_or_default()
+            .to_owned(),
+        destination: transfer["destination"].as_str()?.to_owned(),
+        amount: Money::from_minor(currency, transfer["amount"].as_u64()?, decimals(currency))?,
+    };
+    let status = match transfer["reversed"].as_bool()? {
+        true => Status::Reversed,
+        false => Status::Paid,
+    };
+    Some((payment, status))
+}
+
+fn listed(transfer: &Value) -> Option<Listed> {
+    let (Payment { mut amount, .. }, status) = read(transfer)?;
+    if status == Status::Paid {
+        let kept = transfer["amount"]
+            .as_u64()?
+            .checked_sub(transfer["amount_reversed"].as_u64()?)?;
+        amount = Money::from_minor(&amount.currency, kept, decimals(&amount.currency))?;
+    }
+    Some(Listed {
+        key: identifier(&transfer["transfer_group"]).ok()?,
+        reference: identifier(&transfer["id"]).ok()?,
+        created_ms: transfer["created"].as_u64()?.checked_mul(1_000)?,
+        amount,
+        status,
+    })
+}

@@ -1,0 +1,10 @@
+//! The providers' clients and the control loop, against the fakes and a cluster in memory.
+
+#![allow(clippy::unwrap_used, reason = "helpers of tests")]
+
+mod crashes;
+mod descriptions;
+mod providers;
+mod reconciliation;
+mod sales;
+mod scene;
