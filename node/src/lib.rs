@@ -12,20 +12,27 @@ mod output;
 mod admin_client;
 mod amount;
 mod arguments;
+mod backup;
 mod clock;
+mod coin_option;
+pub mod coins;
 pub mod command;
 pub mod config;
 mod disk;
 mod dns;
 mod doctor;
 mod files;
+pub mod hasher;
 mod https;
 pub mod node;
 mod owner;
+mod pool_coin;
 pub mod process;
+mod progress;
 mod recovery;
 mod stop;
 pub mod system;
+mod verifier;
 mod words;
 
 /// The commit that this binary was built from, when the build knew it.

@@ -128,6 +128,53 @@ tests:
               summary: 'node-1:9100 has received no new block template for 5m 0s'
               runbook: ops/runbooks/TemplateStale.md
   - interval: 1m
+    name: one coin fails while the other works
+    input_series:
+      - { series: 'raftpool_start_time_seconds{instance="node-1:9100"}', values: '0x30' }
+      - { series: 'raftpool_template_age_seconds{instance="node-1:9100"}', values: '3x30' }
+      - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '1x30' }
+      - { series: 'raftpool_daemon_healthy{instance="node-1:9100",coin="monero",daemon="d:8080"}', values: '0x30' }
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x30' }
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",coin="monero",daemon="d:8080"}', values: '3000000x30' }
+      - { series: 'raftpool_stratum_workers{instance="node-1:9100"}', values: '7x30' }
+      - { series: 'raftpool_stratum_workers{instance="node-1:9100",coin="monero"}', values: '7x30' }
+      - { series: 'raftpool_shares_accepted_total{instance="node-1:9100"}', values: '0+50x30' }
+      - { series: 'raftpool_shares_accepted_total{instance="node-1:9100",coin="monero"}', values: '500x30' }
+      - { series: 'raftpool_pool_hashrate{instance="node-1:9100"}', values: '9000000x30' }
+      - { series: 'raftpool_pool_hashrate{instance="node-1:9100",coin="monero"}', values: '1000x7 0x23' }
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",kind="insolvent"}', values: '0x30' }
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",kind="insolvent"}', values: '1x30' }
+    alert_rule_test:
+      - { alertname: DaemonsApart, eval_time: 20m, exp_alerts: [] }
+      - alertname: TemplateStale
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', instance: 'node-1:9100', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: node-1:9100 has received no new block template for 20m 0s'
+              runbook: ops/runbooks/TemplateStale.md
+      - alertname: NoSharesAccepted
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: miners are connected but no shares are being accepted'
+              runbook: ops/runbooks/NoSharesAccepted.md
+      - alertname: HashrateDrop
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: the pool hashrate is below half of its six-hour average'
+              runbook: ops/runbooks/HashrateDrop.md
+      - alertname: WalletBelowLiabilities
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'page' }
+            exp_annotations:
+              summary: 'monero: the wallet holds less than the pool owes its miners'
+              runbook: ops/runbooks/WalletBelowLiabilities.md
+  - interval: 1m
     name: the books cannot be read while miners work
     input_series:
       - { series: 'raftpool_stratum_workers{instance="node-1:9100"}', values: '7x30' }
@@ -282,6 +329,18 @@ tests:
             exp_annotations:
               summary: 'node-1:9100 has received no new block template for 1m 30s'
               runbook: ops/runbooks/TemplateStale.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="unsupported_fork"}', values: '1x10' }
+      - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="no_daemon"}', values: '0x10' }
+    alert_rule_test:
+      - alertname: MoneroJobsStopped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', coin: 'monero', reason: 'unsupported_fork', severity: 'page' }
+            exp_annotations:
+              summary: 'node-1:9100 has stopped serving Monero jobs (unsupported_fork)'
+              runbook: ops/runbooks/MoneroJobsStopped.md
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '0x10' }
@@ -542,6 +601,8 @@ tests:
     input_series:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateExpired"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ClockWrong"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ArchiveIncomplete"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ArchiveStalled"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskLow"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskFull"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CommandRejected"}', values: '1x400' }
@@ -549,7 +610,16 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceUnavailable"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayUnavailable"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayPaused"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleUnresolved"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleApprovalWanted"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-2:9100",alert="DiskLow"}', values: '0x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-1:9100"}', values: '86400x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-2:9100"}', values: '0x400' }
+      - { series: 'raftpool_backup_disk_until_full_seconds{instance="node-2:9100"}', values: '86400x400' }
+      - { series: 'raftpool_disk_until_full_seconds{instance="node-3:9100"}', values: '9000000x400' }
+      - { series: 'raftpool_backup_disk_until_full_seconds{instance="node-3:9100"}', values: '0x400' }
     alert_rule_test:
       - alertname: PriceUnavailable
         eval_time: 11m
@@ -558,6 +628,34 @@ tests:
             exp_annotations:
               summary: 'the price feed has no current price'
               runbook: ops/runbooks/PriceUnavailable.md
+      - alertname: GatewayUnavailable
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'the leader cannot use a payment provider'
+              runbook: ops/runbooks/GatewayUnavailable.md
+      - alertname: GatewayPaused
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a payment gateway is paused'
+              runbook: ops/runbooks/GatewayPaused.md
+      - alertname: SaleUnresolved
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a sale has no known outcome'
+              runbook: ops/runbooks/SaleUnresolved.md
+      - alertname: SaleApprovalWanted
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a sale is waiting for approval'
+              runbook: ops/runbooks/SaleApprovalWanted.md
       - alertname: CertificateExpired
         eval_time: 11m
         exp_alerts:
@@ -572,6 +670,20 @@ tests:
             exp_annotations:
               summary: 'the clock of node-1:9100 disagrees with the chain, its peers or the ledger'
               runbook: ops/runbooks/ClockWrong.md
+      - alertname: ArchiveIncomplete
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'archive files are missing or damaged according to node-1:9100'
+              runbook: ops/runbooks/ArchiveIncomplete.md
+      - alertname: ArchiveStalled
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 cannot archive old history'
+              runbook: ops/runbooks/ArchiveStalled.md
       - alertname: DiskLow
         eval_time: 11m
         exp_alerts:
@@ -579,6 +691,17 @@ tests:
             exp_annotations:
               summary: 'the disk of node-1:9100 is low on space'
               runbook: ops/runbooks/DiskLow.md
+      - alertname: DiskFillingUp
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'a disk of node-1:9100 will be full within 14 days'
+              runbook: ops/runbooks/DiskFillingUp.md
+          - exp_labels: { instance: 'node-2:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'a disk of node-2:9100 will be full within 14 days'
+              runbook: ops/runbooks/DiskFillingUp.md
       - alertname: DiskFull
         eval_time: 11m
         exp_alerts:
@@ -747,6 +870,7 @@ tests:
       - { alertname: MixedVersions, eval_time: 2h, exp_alerts: [] }
       - { alertname: DrainedTooLong, eval_time: 2h, exp_alerts: [] }
       - { alertname: TemplateStale, eval_time: 2h, exp_alerts: [] }
+      - { alertname: MoneroJobsStopped, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }
@@ -769,7 +893,10 @@ tests:
       - { alertname: CertificateFaulty, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateExpired, eval_time: 2h, exp_alerts: [] }
       - { alertname: ClockWrong, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ArchiveIncomplete, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ArchiveStalled, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskLow, eval_time: 2h, exp_alerts: [] }
+      - { alertname: DiskFillingUp, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFull, eval_time: 2h, exp_alerts: [] }
       - { alertname: CommandRejected, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoBackup, eval_time: 2h, exp_alerts: [] }
@@ -779,3 +906,7 @@ tests:
       - { alertname: AccountsKeyMismatch, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoticesStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: PriceUnavailable, eval_time: 2h, exp_alerts: [] }
+      - { alertname: GatewayUnavailable, eval_time: 2h, exp_alerts: [] }
+      - { alertname: GatewayPaused, eval_time: 2h, exp_alerts: [] }
+      - { alertname: SaleUnresolved, eval_time: 2h, exp_alerts: [] }
+      - { alertname: SaleApprovalWanted, eval_time: 2h, exp_alerts: [] }

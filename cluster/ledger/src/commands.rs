@@ -2,15 +2,16 @@
 //! applies it.
 
 use crate::accounts::{funds, opening, pool_fees, reversal};
+use crate::coin::CoinId;
 use crate::command::Settings;
 use crate::command::command::Body;
 use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, UserRejection, bans, beginning, blocks, incentives, key, network, notices,
-    operators, owners, payouts, price, rewind, settings, shares, strays, sweep, terms, tokens,
-    users, version,
+    Outcome, Rejection, UserRejection, archive, bans, beginning, blocks, incentives, key, network,
+    notices, operators, owners, payouts, price, rewind, sales, settings, shares, strays, sweep,
+    terms, tokens, users, version,
 };
 
 /// Writes what every row of the table says into the functions that ask for it.
@@ -84,12 +85,17 @@ commands! { (books, settings, command)
         3 if command.settings.as_ref().is_some_and(settings::needs_version_3),
         5 if command.replaces.is_some(),
         6 if command.settings.as_ref().is_some_and(|it| it.operator_second_factor != 0),
-        8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()) =>
+        8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
+        10 if command.settings.as_ref().is_some_and(archive::is_configured),
+        11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
         settings::change(books, command);
     // The step itself: who proposes it has asked every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
     BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
+    AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
+        11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
+        crate::coin::registry::add(books, command);
     SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
@@ -108,10 +114,11 @@ commands! { (books, settings, command)
     PublishNetworkSample "publish_network_sample" 1 => network::publish(books, command);
     SetPrice(reason) "set_price" 8 => price::set(books, command);
 
-    ReservePayout "reserve_payout" 1 => payouts::make_reservation(books, settings, command);
+    ReservePayout "reserve_payout" 1, 9 if payouts::inputs::needs_version_9(command) =>
+        payouts::make_reservation(books, settings, command);
     ApprovePayout(reason) "approve_payout" 1 => payouts::approve(books, command);
     RejectPayout(reason) "reject_payout" 1 => payouts::reject(books, command);
-    SignPayout "sign_payout" 1 => payouts::sign(books, command);
+    SignPayout "sign_payout" 1, 9 if !command.coin_data.is_empty() => payouts::sign(books, command);
     ConfirmPayout "confirm_payout" 1 => payouts::confirm(books, command);
     ReleasePayout(reason) "release_payout" 1, 6 if command.is_manual =>
         payouts::release(books, command);
@@ -119,14 +126,33 @@ commands! { (books, settings, command)
     // An older program would let payouts be resumed without a reconciliation.
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(books, command);
-    ReconcilePayouts(reason) "reconcile_payouts" 2 => payouts::reconcile(books, settings, command);
+    ReconcilePayouts(reason) "reconcile_payouts" 2,
+        9 if command.spend.as_ref().is_some_and(payouts::inputs::is_of_version_9) =>
+        payouts::reconcile(books, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command),
-        4 if funds::is_correction(command) => funds::move_funds(books, settings, command);
+        4 if funds::is_correction(command), 11 if funds::is_of_purchases(command) =>
+        funds::move_funds(books, settings, command);
     ReverseMove(reason) "reverse_move" 4 => reversal::reverse(books, command);
     PayFeeRecipients "pay_fee_recipients" 8 => pool_fees::pay_recipients(books, settings, command);
     WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(books, settings, command);
     ImportBalances(reason) "import_balances" 7 => opening::import(books, settings, command);
     CreditMiners "credit_miners" 3 => incentives::run::step(since_3(books)?, settings, command);
+
+    SealSegment "seal_segment" 10 => archive::segments::seal(books, command);
+    StoreSegment "store_segment" 10 => archive::segments::store(books, command);
+    PruneSegment "prune_segment" 10 => archive::prune::step(books, command);
+    DiscardSegment "discard_segment" 10 => archive::segments::discard(books, command);
+
+    ReserveSale "reserve_sale" 11 => sales::reservation::reserve(books, settings, command);
+    ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(books, command);
+    AttemptSale "attempt_sale" 11 => sales::progress::attempt(books, command);
+    NoteSale(reason) "note_sale" 11 => sales::progress::note(books, command);
+    ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(books, command);
+    RecordSale(reason) "record_sale" 11 => sales::restore::record(books, settings, command);
+    PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(books, command);
+    ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(books, command);
+    WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(books, command);
+    ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(books, command);
 
     HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
@@ -149,7 +175,7 @@ commands! { (books, settings, command)
     NoteFailedLogIn "note_failed_log_in" 3, 6 if command.source.is_some() =>
         users::note_failure(since_3(books)?, command);
     ResetPassword "reset_password" 3 => users::reset_password(since_3(books)?, command);
-    ByUser "by_user" 3, 6 if users::needs_version_6(command) =>
+    ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command) =>
         users::change(since_3(books)?, command);
     CreateUser(reason) "create_user" 3 => operators::create(since_3(books)?, command);
     ManageUser(reason) "manage_user" 3 => operators::manage(since_3(books)?, command);
@@ -172,6 +198,24 @@ commands! { (books, settings, command)
 /// The smallest version that a cluster must have finalized so that a command may be proposed.
 pub fn version_needed(body: &Body) -> u32 {
     own_version(body).max(carried(body).map_or(0, own_version))
+}
+
+/// The coin under which a command runs. Commands that concern the whole pool run under the default coin,
+/// which has the pool-wide settings and their audit log, whichever coin they name.
+pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
+    match body {
+        Body::FinalizeVersion(_)
+        | Body::BeginAnew(_)
+        | Body::RewindTime(_)
+        | Body::AddCoin(_)
+        | Body::SetBranding(_)
+        | Body::RegisterUser(_)
+        | Body::CreateUser(_)
+        | Body::ManageUser(_)
+        | Body::ChangeInvitation(_)
+        | Body::AcceptInvitation(_) => CoinId::DEFAULT,
+        _ => named,
+    }
 }
 
 /// The command inside that of an operator.

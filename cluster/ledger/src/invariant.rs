@@ -6,13 +6,11 @@
 use raftpool_proto::ledger as row;
 
 use crate::accounts::is_outer;
+use crate::coin::CoinParams;
 use crate::command::Account;
 use crate::record::load;
 use crate::stop::{ApplyError, EntryContext, Stop};
 use crate::{StateRead, key};
-
-/// The most that can ever exist, in atomic units: 18.4 million XEL.
-pub const MAX_SUPPLY_ATOMIC: u64 = 18_400_000 * 100_000_000;
 
 /// Something that must always hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,19 +50,21 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L5",
-        statement: "the in-flight amount equals the open payout's debits from balances, and the \
-            fee budget equals its debit from the pool's fees",
+        statement: "the in-flight amount equals the open payouts' debits from balances, the fee \
+            budget equals their debits from the pool's fees, and the amounts selling and sold equal \
+            the open and the paid sales",
         fatal: true,
     },
     Invariant {
         id: "L6",
-        statement: "a transaction belongs to one payout, and all variants of a payout use the same \
-            nonce",
+        statement: "a transaction belongs to one payout, all variants of a payout use the same \
+            nonce, and no two open payouts share an input",
         fatal: true,
     },
     Invariant {
         id: "L7",
-        statement: "a miner's earnings = balance + in flight + paid + network fees - debt",
+        statement: "a miner's earnings = balance + in flight + paid + network fees + selling + \
+            sold - debt",
         fatal: true,
     },
     Invariant {
@@ -84,7 +84,8 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "L11",
-        statement: "the journal sums to the account balances of the pool and of every miner",
+        statement: "the journal and its summaries sum to the account balances of the pool and of \
+            every miner",
         fatal: true,
     },
     Invariant {
@@ -126,9 +127,9 @@ pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), A
 }
 
 /// L1, L2, L5 and L8 as far as totals tell, after a command is applied.
-pub(crate) fn check_totals(state: &dyn StateRead) -> Result<(), ApplyError> {
+pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(), ApplyError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
-    if let Some((id, detail)) = unbalanced(&accounts) {
+    if let Some((id, detail)) = unbalanced(&accounts, coin) {
         return Err(broken(id, detail));
     }
     let payouts = load(state, &key::payout_head())?.unwrap_or_default();
@@ -144,6 +145,7 @@ pub(crate) fn check_totals(state: &dyn StateRead) -> Result<(), ApplyError> {
         let detail = format!("fee budget {budget}, {open} in the open payout");
         return Err(broken("L5", detail));
     }
+    check_sales(state, &accounts)?;
     let window = load(state, &key::window())?.unwrap_or_default();
     if (window.first_entry == window.next_entry) != window.total_score.is_empty() {
         let (first, next) = (window.first_entry, window.next_entry);
@@ -155,6 +157,26 @@ pub(crate) fn check_totals(state: &dyn StateRead) -> Result<(), ApplyError> {
     Ok(())
 }
 
+/// L5 for sales. A ledger that has never had one does not read their head.
+fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
+    let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
+        true => {
+            load(state, &key::sales_head())?
+                .unwrap_or_default()
+                .open_atomic
+        }
+        false => 0,
+    };
+    let [selling, sold, exchanged] =
+        [Account::Selling, Account::Sold, Account::Exchanged].map(|it| amount(accounts, it));
+    if selling == i128::from(open) && sold == -exchanged {
+        return Ok(());
+    }
+    let detail =
+        format!("{selling} selling, {open} in open sales, {sold} sold, {exchanged} exchanged");
+    Err(broken("L5", detail))
+}
+
 /// What an account holds.
 pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
     let amount = accounts.amounts.get(&account.into());
@@ -162,7 +184,10 @@ pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
 }
 
 /// What is wrong with the accounts, when they do not balance, and which invariant says so.
-pub(crate) fn unbalanced(accounts: &row::Accounts) -> Option<(&'static str, String)> {
+pub(crate) fn unbalanced(
+    accounts: &row::Accounts,
+    coin: &CoinParams,
+) -> Option<(&'static str, String)> {
     let sum: i128 = accounts.amounts.values().copied().map(i128::from).sum();
     if sum != 0 {
         return Some(("L1", format!("the sum of all accounts is {sum}")));
@@ -183,7 +208,7 @@ pub(crate) fn unbalanced(accounts: &row::Accounts) -> Option<(&'static str, Stri
     }
     let came_in = [Account::Income, Account::Deposits, Account::Reconciled];
     let came_in: i128 = came_in.map(|outer| -amount(accounts, outer)).iter().sum();
-    (came_in > i128::from(MAX_SUPPLY_ATOMIC)).then(|| {
+    (came_in > i128::from(coin.supply_max_atomic)).then(|| {
         (
             "L2",
             format!("total inflow {came_in} exceeds the maximum supply"),
@@ -198,6 +223,8 @@ pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop>
         miner.in_flight_atomic,
         miner.paid_atomic,
         miner.network_fees_atomic,
+        miner.selling_atomic,
+        miner.sold_atomic,
     ];
     let kept: u128 = kept.into_iter().map(u128::from).sum();
     if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == kept {

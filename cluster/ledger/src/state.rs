@@ -4,6 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use crate::archive::{Archive, ArchiveError};
+use crate::coin::CoinId;
+
 /// Reading the state failed below the ledger; the process must stop rather than guess.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
@@ -18,6 +21,15 @@ pub enum StateError {
         /// What the decoder said.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
+    },
+    /// Pruned history cannot be read. The ledger itself is intact, and commands never meet this.
+    #[error("cannot read archive file {file}")]
+    Archive {
+        /// The file's name in its segment.
+        file: String,
+        /// What is wrong with it.
+        #[source]
+        source: ArchiveError,
     },
 }
 
@@ -35,6 +47,16 @@ pub type Visit<'v> = &'v mut (dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v);
 
 /// A consistent view of the state.
 pub trait StateRead {
+    /// The coin whose records it presents. A stored state presents the default coin, and a wrapper that of
+    /// its base.
+    fn coin(&self) -> CoinId;
+
+    /// Where views read pruned history. A wrapper for readers passes on that of its base; an [`Overlay`]
+    /// does not, so that no command depends on it.
+    fn archive(&self) -> Option<&dyn Archive> {
+        None
+    }
+
     /// The value under `key`.
     ///
     /// # Errors
@@ -104,6 +126,10 @@ impl<'a> Overlay<'a> {
 }
 
 impl StateRead for Overlay<'_> {
+    fn coin(&self) -> CoinId {
+        self.base.coin()
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         match self.changes.get(key) {
             Some(change) => Ok(change.as_deref().map(Cow::Borrowed)),
@@ -195,6 +221,10 @@ impl MemoryState {
 }
 
 impl StateRead for MemoryState {
+    fn coin(&self) -> CoinId {
+        CoinId::DEFAULT
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         Ok(self.pairs.get(key).map(Cow::from))
     }

@@ -9,11 +9,13 @@
 
 pub mod incentives;
 pub mod selection;
+pub mod work;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::incentives::CreditPhase;
 use raftpool_ledger::view::{
@@ -24,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::number::Decimal;
 use incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
 use selection::Selection;
+use work::{MovedDays, WorkRow};
 
 /// Entries, lines and miners read at a time.
 const CHUNK: usize = 1_000;
@@ -32,12 +35,14 @@ const CHUNK: usize = 1_000;
 pub const EXPORT_FORMAT: u32 = 1;
 /// The form with the lines of incentives, which only a pool that has ever had any writes.
 pub const EXPORT_FORMAT_INCENTIVES: u32 = 2;
+/// The form of a full export of such a pool, which also has the daily work.
+pub const EXPORT_FORMAT_WORK: u32 = 3;
 
 /// Atomic units by name of the account, as decimal text with a sign.
 pub type Amounts = BTreeMap<String, String>;
 
 /// Accounts of which every unit is a miner's: an entry's changes of them are in its lines as well.
-pub fn miners_accounts() -> [&'static str; 5] {
+pub fn miners_accounts() -> [&'static str; 7] {
     MINERS_ACCOUNTS.map(account_name)
 }
 
@@ -47,7 +52,7 @@ pub fn miners_accounts() -> [&'static str; 5] {
 pub enum ExportRow {
     /// The first line: what the rest is.
     Head {
-        /// [`EXPORT_FORMAT`] or [`EXPORT_FORMAT_INCENTIVES`].
+        /// [`EXPORT_FORMAT`], [`EXPORT_FORMAT_INCENTIVES`] or [`EXPORT_FORMAT_WORK`].
         format: u32,
         /// Name of the chain's network.
         network: String,
@@ -63,6 +68,9 @@ pub enum ExportRow {
         /// The day whose daily run is under way.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unfinished_day: Option<u64>,
+        /// The coin of all amounts; absent for the default coin.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        coin: Option<ExportCoin>,
     },
     /// A change of the rules of incentives.
     Rules(RulesRow),
@@ -116,6 +124,8 @@ pub enum ExportRow {
     Bonus(BonusRow),
     /// One miner's part of the bonus before it.
     BonusPart(BonusPartRow),
+    /// A day of a miner's work; all of them precede the credits.
+    Work(WorkRow),
     /// What came of one day for the miner that follows.
     Credit(CreditRow),
     /// What one miner has in the end.
@@ -125,6 +135,28 @@ pub enum ExportRow {
         /// Amounts by account.
         amounts: Amounts,
     },
+}
+
+/// The coin of an export.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExportCoin {
+    /// Its name in paths and options.
+    pub name: String,
+    /// Its ticker symbol.
+    pub symbol: String,
+    /// One coin is 10^decimals atomic units.
+    pub decimals: u32,
+}
+
+impl ExportCoin {
+    /// `None` for the default coin, whose exports do not name it.
+    pub(crate) fn of(coin: &Coin) -> Option<Self> {
+        (!coin.params.id.is_default()).then(|| Self {
+            name: coin.name.clone(),
+            symbol: coin.params.currency.symbol().to_owned(),
+            decimals: coin.params.currency.decimals(),
+        })
+    }
 }
 
 /// Gives the lines of the books to `emit`, until it breaks: all of them with what everybody holds
@@ -139,10 +171,12 @@ pub fn export(
 ) -> Result<(), StateError> {
     let settings = view.settings()?.unwrap_or_default();
     let (mut rules, run) = (incentives::rules(view)?, view.credit_run()?);
+    let has_incentives = !rules.is_empty();
     let head = ExportRow::Head {
-        format: match rules.is_empty() {
-            true => EXPORT_FORMAT,
-            false => EXPORT_FORMAT_INCENTIVES,
+        format: match has_incentives {
+            false => EXPORT_FORMAT,
+            true if selection.is_all() => EXPORT_FORMAT_WORK,
+            true => EXPORT_FORMAT_INCENTIVES,
         },
         network: settings.network,
         pool_address: settings.pool_address,
@@ -150,6 +184,7 @@ pub fn export(
         digest: hex::encode(view.digest()?),
         is_selection: !selection.is_all(),
         unfinished_day: (run.phase != CreditPhase::Done).then_some(run.day),
+        coin: view.coin()?.as_ref().and_then(ExportCoin::of),
     };
     if !selection.is_all() {
         rules.clear();
@@ -164,6 +199,7 @@ pub fn export(
     let amounts = accounts(&view.accounts()?);
     if emit(ExportRow::Accounts { amounts }).is_break()
         || incentives::export_bonuses(view, emit)?.is_break()
+        || (has_incentives && work::export_work(view, emit)?.is_break())
     {
         return Ok(());
     }
@@ -251,6 +287,7 @@ fn export_miners(
     view: &LedgerView<'_>,
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<(), StateError> {
+    let moved = MovedDays::read(view)?;
     let mut after: Option<String> = None;
     loop {
         let miners = view.miners(after.as_deref(), CHUNK)?;
@@ -264,6 +301,8 @@ fn export_miners(
                 (Account::InFlight, miner.in_flight_atomic),
                 (Account::Paid, miner.paid_atomic),
                 (Account::NetworkFees, miner.network_fees_atomic),
+                (Account::Selling, miner.selling_atomic),
+                (Account::Sold, miner.sold_atomic),
             ];
             let own = own.map(|(account, amount)| (account, i128::from(amount)));
             let own = own
@@ -271,7 +310,7 @@ fn export_miners(
                 .chain([(Account::Debt, -i128::from(miner.debt_atomic))]);
             let own = own.filter(|(_, amount)| *amount != 0);
             let amounts = own.map(|(account, amount)| (name(account), amount.to_string()));
-            let credits = incentives::credits(view, &miner.address)?.into_iter();
+            let credits = incentives::credits(view, &miner.address, &moved)?.into_iter();
             let row = ExportRow::Miner {
                 miner: miner.address,
                 amounts: amounts.collect(),

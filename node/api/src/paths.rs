@@ -13,14 +13,20 @@ use crate::dto::admin::{
     Changed, MoveRequest, PauseRequest, ReleaseRequest, ReverseRequest, SettingsInForce,
     SettingsRequest, Status, Verified,
 };
+use crate::dto::archive::{ArchiveStatus, VerifyProgress};
 use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
 use crate::dto::block::Block;
 use crate::dto::books::AccountsAndReserve;
 use crate::dto::branding::{BrandingRequest, BrandingSettings};
 use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
+use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
+use crate::dto::gateway::{
+    DestinationConfirmation, GatewayRequest, GatewayStatus, SaleDecision, SaleRecord,
+    SaleResolution, SalesExport, SalesPage,
+};
 use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
 use crate::dto::journal::BlockProof;
@@ -33,7 +39,7 @@ use crate::dto::panel::{
 use crate::dto::payout::PayoutSummary;
 use crate::dto::pool::PoolAndNode;
 use crate::dto::price::{PriceRequest, PriceStatus};
-use crate::dto::reconcile::Reconciliation;
+use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
 use crate::dto::rules::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
@@ -46,6 +52,19 @@ use crate::dto::token::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenMade, TokenRules, Tokens,
 };
 use crate::reading::At;
+
+/// The paths after which a coin's prefix is inserted.
+pub(crate) const API_ROOTS: [&str; 2] = ["/api/v1", "/admin/v1"];
+/// What precedes a coin's name in a path.
+pub(crate) const COIN_PREFIX: &str = "/coins/";
+
+/// The path of an endpoint or of a page for the coin of this name. Releases without coins do not
+/// serve it, not even for the default coin.
+pub fn for_coin(path: &str, coin_name: &str) -> String {
+    let root = API_ROOTS.into_iter().find(|root| path.starts_with(*root));
+    let (root, rest) = path.split_at(root.map_or(0, str::len));
+    format!("{root}{COIN_PREFIX}{coin_name}{rest}")
+}
 
 /// Something to read, which is answered with a `T`.
 pub struct Get<T> {
@@ -132,6 +151,8 @@ macro_rules! paths {
 }
 
 paths! {
+    /// The coins of the pool.
+    COINS: Get<At<CoinList>> = "/admin/v1/coins";
     /// Payouts, what stands in their way, and the newest changes by hand.
     STATUS: Get<At<Status>> = "/admin/v1/status";
     /// Everything that was changed by hand, newest first (`search`, `before`, `limit`).
@@ -160,8 +181,12 @@ paths! {
     WITHDRAW_FEES: Post<WithdrawRequest, Changed> = "/admin/v1/fees/withdraw";
     /// The pool's income per day (`since_ms`, `from_index`).
     INCOME: Get<At<IncomePage>> = "/admin/v1/income";
-    /// Verifies the whole books, which takes a while.
+    /// Verifies the ledger from the last checkpoint, or all of it and its archive (`full`).
     VERIFY: Get<At<Verified>> = "/admin/v1/ledger/verify";
+    /// The progress of the latest verification.
+    VERIFY_PROGRESS: Get<At<VerifyProgress>> = "/admin/v1/ledger/verify/progress";
+    /// The archive's segments, and the state of their files on this node.
+    ARCHIVE: Get<At<ArchiveStatus>> = "/admin/v1/ledger/archive";
     /// The books as lines, each an [`ExportRow`](crate::dto::export::ExportRow) (`account`, `miner`,
     /// `block`, `payout`, `since_ms`, `until_ms`).
     EXPORT: Get<()> = "/admin/v1/ledger/export";
@@ -192,7 +217,7 @@ paths! {
     /// What stands between restored books and the chain.
     RECONCILIATION: Get<At<Reconciliation>> = "/admin/v1/payouts/reconciliation";
     /// Books it.
-    RECONCILE: Post<PauseRequest, Changed> = "/admin/v1/payouts/reconciliation";
+    RECONCILE: Post<ReconcileRequest, Changed> = "/admin/v1/payouts/reconciliation";
 
     /// Addresses that are not paid (`after`, `limit`).
     HOLDS: Get<At<Holds>> = "/admin/v1/holds";
@@ -256,6 +281,29 @@ paths! {
     /// Sets, accepts or clears a price.
     CHANGE_PRICE: Post<PriceRequest, Changed> = "/admin/v1/price";
 
+    /// The state of the payment gateways, today's budget and the open sales.
+    GATEWAYS: Get<At<GatewayStatus>> = "/admin/v1/gateways";
+    /// Pauses a gateway.
+    PAUSE_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/pause";
+    /// Resumes it.
+    RESUME_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/resume";
+    /// Lets on-chain payouts resume before it is reconciled.
+    WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive";
+    /// Ends the waiting period of a miner's destination.
+    CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> = "/admin/v1/gateways/confirm-destination";
+    /// Sales, newest first (`address`, `before`, `limit`).
+    SALES: Get<At<SalesPage>> = "/admin/v1/sales";
+    /// One month's payments and reversals as CSV (`month`, `before`).
+    EXPORT_SALES: Get<At<SalesExport>> = "/admin/v1/sales/export";
+    /// Approves a sale.
+    APPROVE_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/approve";
+    /// Returns the coins of a sale that has not been sent.
+    REJECT_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/reject";
+    /// Records the outcome that an operator found at the provider.
+    RESOLVE_SALE: Post<SaleResolution, Changed> = "/admin/v1/sales/resolve";
+    /// Records a payment that a restored ledger lacks.
+    RECORD_SALE: Post<SaleRecord, Changed> = "/admin/v1/sales/record";
+
     /// Blocks that pay the pool and are not in its books.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray";
     /// Says that somebody has looked at one.
@@ -304,9 +352,13 @@ paths! {
 
 /// Paths of the public API that programs of the pool ask for; the document of the API has all.
 pub mod public {
-    use super::{At, Block, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode};
+    use super::{
+        At, Block, CoinList, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode,
+    };
 
     paths! {
+        /// The coins of the pool.
+        COINS: Get<At<CoinList>> = "/api/v1/coins";
         /// The pool, and the node that answers.
         POOL: Get<At<PoolAndNode>> = "/api/v1/pool";
         /// The nodes.
@@ -330,5 +382,12 @@ mod tests {
         assert_eq!(tokens.path(), "/admin/v1/tokens/xel:abc");
         assert_eq!(tokens.parameters(), [("min_index", "7".to_owned())]);
         assert_eq!(CHANGE_MEMBERS.of("add").path(), "/admin/v1/cluster/add");
+    }
+
+    #[test]
+    fn the_coin_follows_the_root_of_an_api_and_precedes_a_page() {
+        assert_eq!(for_coin(STATUS.path(), "a"), "/admin/v1/coins/a/status");
+        assert_eq!(for_coin("/api/v1/pool", "a"), "/api/v1/coins/a/pool");
+        assert_eq!(for_coin("/miner/x", "a"), "/coins/a/miner/x");
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod asking;
 mod blocks;
 mod books;
 mod branding;
+mod coins;
 mod connect;
 mod downloads;
 mod events;
@@ -33,6 +34,7 @@ pub(crate) use miners::rewards_of;
 /// Every resource, with what the document says of it.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
+        .routes(routes!(coins::coins))
         .routes(routes!(pool::pool))
         .routes(routes!(pool::effort))
         .routes(routes!(pool::lateness))
@@ -60,6 +62,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(miners::miner_payouts))
         .routes(routes!(books::statement))
         .routes(routes!(downloads::statement_csv))
+        .routes(routes!(downloads::yearly_csv))
         .routes(routes!(series::miner_series))
         .routes(routes!(blocks::blocks))
         .routes(routes!(blocks::block))

@@ -1,7 +1,9 @@
 //! What a notice says: a title that is enough on a lock screen, a line for each fact, one link.
 
+use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
 use raftpool_ledger::notices::{all_contacts, kind_name};
+use raftpool_ledger::sales::{provider_name, provider_title};
 use raftpool_ledger::text::shown;
 use raftpool_ledger::users::followed;
 use raftpool_ledger::view::{Notice, NoticeSettings, User};
@@ -17,6 +19,7 @@ const ADDRESS_END_CHARS: usize = 6;
 
 struct Writer<'a> {
     user: &'a User,
+    coin: &'a Coin,
     zone: Zone,
     host: &'a dyn Host,
     settings: &'a NoticeSettings,
@@ -27,10 +30,12 @@ pub(crate) fn message(
     service: &Service,
     user: &User,
     settings: &NoticeSettings,
+    coin: &Coin,
     notice: &Notice,
 ) -> Message {
     let writer = Writer {
         user,
+        coin,
         zone: Zone::named(&user.time_zone),
         host: &*service.host,
         settings,
@@ -46,10 +51,17 @@ pub(crate) fn message(
         lines.push("If you did not expect this, secure your account.".into());
     }
     let site = service.url.as_ref().map(|url| url.trim_end_matches('/'));
-    let link = site.map(|site| format!("{site}{}", links::path_of(notice)));
+    let named_coin = Some(coin).filter(|coin| !coin.params.id.is_default());
+    let coin_name = named_coin.map(|coin| coin.name.clone());
+    let link = site.map(|site| format!("{site}{}", links::path_of(notice, coin_name.as_deref())));
     // Restored books give a number again, but not at the same time.
     let id = (u128::from(notice.raised_at_ms) << 64 | u128::from(notice.id)).to_be_bytes();
-    let (kind, title) = (kind_name(notice.kind()), writer.title(notice));
+    let kind = kind_name(notice.kind());
+    // In front, because a long title is cut at its end.
+    let title = match named_coin {
+        Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notice)),
+        None => writer.title(notice),
+    };
     Message {
         unsubscribe_url: service
             .host
@@ -57,6 +69,7 @@ pub(crate) fn message(
             .filter(|_| !is_security),
         facts: notice.facts.iter().map(for_programs).collect(),
         more: notice.more,
+        coin: coin_name,
         ..Message::new(id, kind, &title, &lines.join("\n"), link.as_deref())
     }
 }
@@ -72,7 +85,10 @@ impl Writer<'_> {
         let are_over = notice.more == 0 && notice.facts.iter().all(|fact| fact.is_resolved);
         let are_banned = notice.more == 0 && notice.facts.iter().all(is_ban);
         match notice.kind() {
-            NoticeKind::PayoutSent => format!("{} paid", self.host.amount(notice.amount_atomic)),
+            NoticeKind::PayoutSent if count == 1 && notice.facts.iter().any(is_sale) => {
+                format!("{} paid", notice.facts[0].text)
+            }
+            NoticeKind::PayoutSent => format!("{} paid", self.amount(notice.amount_atomic)),
             NoticeKind::PayoutHeld => "Payouts on hold".into(),
             NoticeKind::PayoutFailed => "Payout failed".into(),
             NoticeKind::ThresholdChanged => "Minimum payout changed".into(),
@@ -97,10 +113,7 @@ impl Writer<'_> {
     /// None begins with a name, so that none is a formula where it is pasted.
     fn line(&self, fact: &Fact) -> String {
         let (at, since) = (self.zone.show(fact.time_ms), self.zone.show(fact.since_ms));
-        let (address, amount) = (
-            self.address(&fact.miner),
-            self.host.amount(fact.amount_atomic),
-        );
+        let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
         let who = match fact.worker {
             Some(_) => format!("Worker {} ({address})", name(fact)),
             None => format!("Group {}", name(fact)),
@@ -113,11 +126,12 @@ impl Writer<'_> {
             ..
         } = fact;
         match fact.kind() {
+            _ if is_sale(fact) => self.sale(fact),
             NoticeKind::PayoutSent if text.is_empty() => {
                 format!("Paid {amount} to {address} on {at}.")
             }
             NoticeKind::PayoutSent => {
-                let transaction = self.host.transaction_url(text);
+                let transaction = self.host.transaction_url(self.coin, text);
                 let transaction = transaction.as_ref().unwrap_or(text);
                 format!("Paid {amount} to {address} on {at}. Transaction: {transaction}")
             }
@@ -167,6 +181,25 @@ impl Writer<'_> {
         }
     }
 
+    fn sale(&self, fact: &Fact) -> String {
+        let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
+        let (fiat, provider) = (&fact.text, provider_title(fact.provider()));
+        let at = self.zone.show(fact.time_ms);
+        match fact.kind() {
+            NoticeKind::PayoutSent => {
+                format!("Paid {fiat} through {provider} for {amount} of {address} on {at}.")
+            }
+            _ => format!(
+                "The payment of {fiat} through {provider} was not completed. {amount} was returned \
+                 to the balance of {address}."
+            ),
+        }
+    }
+
+    fn amount(&self, atomic: u64) -> Amount {
+        self.coin.params.currency.amount(atomic)
+    }
+
     fn address(&self, miner: &str) -> String {
         match followed(self.user, miner) {
             Some(address) if !address.label.is_empty() => address.label.clone(),
@@ -196,6 +229,10 @@ impl Writer<'_> {
                 "The commission payout address was removed".into()
             }
             E::PayeeChanged => format!("The commission payout address was changed to {address}"),
+            E::DestinationChanged => format!("A new payment destination was set for {address}"),
+            E::DestinationRemoved => {
+                format!("The payment destination of {address} was replaced by on-chain payouts")
+            }
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {
@@ -228,6 +265,10 @@ impl Writer<'_> {
             .open(purpose, &self.user.id.to_be_bytes(), sealed)
             .ok()
     }
+}
+
+fn is_sale(fact: &Fact) -> bool {
+    fact.provider != 0
 }
 
 /// The text of a stopped worker's fact is the reason for its ban.
@@ -281,7 +322,7 @@ fn hashrate(per_second: u64) -> String {
 
 /// Amounts and ids are decimal text, which no reader of JSON rounds.
 fn for_programs(fact: &Fact) -> Value {
-    json!({
+    let mut fields = json!({
         "kind": kind_name(fact.kind()),
         "time_ms": fact.time_ms,
         "since_ms": (fact.since_ms != 0).then_some(fact.since_ms),
@@ -296,5 +337,11 @@ fn for_programs(fact: &Fact) -> Value {
         "expected": fact.expected,
         "is_resolved": fact.is_resolved,
         "ban_reason": is_ban(fact).then_some(&fact.text),
-    })
+    });
+    if is_sale(fact) {
+        fields["transaction"] = Value::Null;
+        fields["provider"] = provider_name(fact.provider()).into();
+        fields["fiat_amount"] = fact.text.as_str().into();
+    }
+    fields
 }

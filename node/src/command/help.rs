@@ -59,6 +59,16 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/clusters.md"),
     ),
     (
+        "coins",
+        "mine several coins",
+        include_str!("../../../docs/coins.md"),
+    ),
+    (
+        "monero",
+        "run a Monero pool",
+        include_str!("../../../docs/monero.md"),
+    ),
+    (
         "upgrading",
         "upgrade to a new version",
         include_str!("../../../docs/upgrading.md"),
@@ -94,9 +104,19 @@ const PAGES: &[(&str, &str, &str)] = &[
         include_str!("../../../docs/fiat.md"),
     ),
     (
+        "gateways",
+        "pay miners through PayPal or Stripe",
+        include_str!("../../../docs/gateways.md"),
+    ),
+    (
         "backups",
         "backups and recovery",
         include_str!("../../../docs/backups.md"),
+    ),
+    (
+        "archive",
+        "history retention and the archive",
+        include_str!("../../../docs/archive.md"),
     ),
     (
         "names-and-balancers",

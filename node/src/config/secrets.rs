@@ -1,4 +1,5 @@
-//! The files with the keys of the accounts and the credentials of notices. No error quotes from one.
+//! The files with the keys of the accounts and the credentials of other services. No error quotes
+//! from one.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -6,6 +7,7 @@ use std::path::{Path, PathBuf};
 use raftpool_api::typed::trimmed;
 
 use super::ConfigError;
+use super::backup::REMOTE_KEYS;
 use super::faults::READABLE_BY_ALL;
 use super::sections::{RawConfig, require};
 use super::text::decode;
@@ -14,7 +16,7 @@ use super::text::decode;
 pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let shown = file.display();
     let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
-        key,
+        key: key.into(),
         problem: format!("cannot read {shown}: {error}"),
     })?;
     let read = decode(&bytes);
@@ -48,13 +50,18 @@ impl RawConfig {
 
     pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
         let mut files = self.notices.secret_files_mut();
+        files.extend(self.gateways.secret_files_mut());
         if let Some(accounts) = &mut self.accounts {
             files.push(("accounts.key_file", &mut accounts.key_file));
         }
+        let remote = self.backup.as_mut().and_then(|it| it.remote.as_mut());
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
+        let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));
         files
     }
 
-    /// Rejects a credential for another service that is the wallet's password or the accounts key.
+    /// Rejects a credential for another service that is a wallet's password or the accounts key.
     /// Contents are compared as well as paths, because links and systemd credentials give one secret
     /// several paths.
     pub(super) fn check_not_own_secret(
@@ -64,11 +71,11 @@ impl RawConfig {
     ) -> Result<(), ConfigError> {
         let content = |file: &Path| read_secret(key, file).ok();
         let credential = content(file);
-        let wallet = self.wallet.iter();
-        let wallet = wallet.map(|wallet| ("wallet.password_file", &wallet.password_file));
-        let accounts = self.accounts.iter();
-        let accounts = accounts.map(|accounts| ("accounts.key_file", &accounts.key_file));
-        wallet.chain(accounts).try_for_each(|(own_key, own)| {
+        let mut secrets = self.wallet_password_files();
+        if let Some(accounts) = &self.accounts {
+            secrets.push(("accounts.key_file".into(), accounts.key_file.clone()));
+        }
+        secrets.iter().try_for_each(|(own_key, own)| {
             let is_same = own == file || (credential.is_some() && credential == content(own));
             let problem = format!(
                 "{} holds the same secret as {own_key}, which must not be sent to another service; \

@@ -22,7 +22,14 @@ const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
 
 /// What matters also while a node runs.
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
-    vec![space(&existing(&config.raw.node.data_directory))]
+    let mut findings = vec![space(&existing(&config.raw.node.data_directory))];
+    if let Some(backup) = &config.raw.backup {
+        findings.push(Finding {
+            subject: "backup space".into(),
+            ..space(&existing(&backup.directory))
+        });
+    }
+    findings
 }
 
 /// What would keep a node from starting well. One that runs has limits of its own, not those of this
@@ -129,9 +136,9 @@ async fn ports(config: &Config) -> Vec<Finding> {
             bound = UdpSocket::bind(address).await.map(drop);
         }
         findings.push(match bound {
-            Ok(()) => Finding::fine(key, format!("{address} is available")),
+            Ok(()) => Finding::fine(&key, format!("{address} is available")),
             Err(error) => Finding::problem(
-                key,
+                &key,
                 format!("{address}: {}", chain_of(error)),
                 "stop the process that uses this port, choose another address, or allow binding \
                  to ports below 1024 (CAP_NET_BIND_SERVICE)",

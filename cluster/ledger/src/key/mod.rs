@@ -4,17 +4,21 @@
 //! range reads in a meaningful order. Text that is followed by something carries its length, so
 //! that no name can reach into the keys of another one.
 
+mod archive;
 mod incentives;
 mod parts;
 mod ranges;
+mod sales;
 mod table;
 mod typed;
 mod users;
 
+pub(crate) use archive::*;
 pub(crate) use incentives::*;
 pub(crate) use parts::*;
 pub(crate) use ranges::*;
+pub(crate) use sales::*;
 pub use table::*;
-pub use typed::{COIN_XELIS, Key, Mark};
-pub(crate) use typed::{Range, set_coin};
+pub use typed::{Key, Mark};
+pub(crate) use typed::{Range, coin_of, is_per_coin, set_coin};
 pub(crate) use users::*;

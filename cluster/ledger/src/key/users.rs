@@ -10,7 +10,7 @@ pub(crate) fn users() -> Range<row::User> {
     USER.all()
 }
 
-pub(crate) fn user_indexes() -> [Range<Reference>; 7] {
+pub(crate) fn user_indexes() -> [Range<Reference>; 8] {
     [
         USER_NAME,
         CREDENTIAL,
@@ -19,6 +19,7 @@ pub(crate) fn user_indexes() -> [Range<Reference>; 7] {
         OPERATOR,
         PENDING_USER,
         USER_REVIEW,
+        DESTINATION_USER,
     ]
     .map(|index| index.all())
 }
@@ -134,7 +135,15 @@ pub(crate) fn report_ends_until(time_ms: u64) -> Range<Reference> {
     until(&REPORT_END, time_ms)
 }
 
-/// The report's own key in the index key of its end.
+/// The subject under which a coin's report is stored. Findings have UTF-8 keys, which never contain 0xff.
+pub(crate) fn report_subject(coin: u32, key: &[u8]) -> Vec<u8> {
+    match coin {
+        0 => key.to_vec(),
+        coin => [&[0xff_u8][..], &coin.to_be_bytes()[..], key].concat(),
+    }
+}
+
+/// The report's subject in the index key of its end.
 pub(crate) fn subject_of_report_end(key: &[u8]) -> &[u8] {
     key.get(PREFIX + 1 + 16..).unwrap_or_default()
 }

@@ -8,6 +8,7 @@ use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 use super::policy::{self, Subject, pending_until_ms};
 use super::view::VERSIONS_OF_A_GENERATION;
 use super::{addresses, secrets};
+use crate::coin::CoinId;
 use crate::command::SecurityEvent;
 use crate::draft::Draft;
 use crate::incentives::payees;
@@ -85,10 +86,12 @@ pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> R
     restore_factors(user, books.time_ms);
     cancel_pending(books, user, None)?;
     contacts::restore_removed(books, user.id)?;
-    for FormerAddress { miner, .. } in std::mem::take(&mut user.former_addresses) {
+    for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
         let owner = books.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
-            addresses::restore(books, user, &miner)?;
+            books.in_coin(CoinId::new(coin), |draft| {
+                addresses::restore(draft, user, &miner)
+            })?;
         }
     }
     user.credentials.clear();
@@ -104,7 +107,7 @@ pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> 
     Ok(())
 }
 
-/// Removes the contacts, addresses and payee that are still pending, except those that one session has
+/// Removes the contacts, addresses, payee and destinations that are still pending, except those that one session has
 /// added. Returns whether there were any.
 pub(super) fn cancel_pending(
     books: &mut Draft<'_>,
@@ -117,7 +120,16 @@ pub(super) fn cancel_pending(
             && pending.map(|it| it.session_id) != kept_session
     };
     let mut has_any = contacts::cancel(books, user.id, is_cancelled)?;
-    has_any |= payees::cancel(books, user.id, kept_session)?;
+    books.in_each_coin(|draft| {
+        has_any |= payees::cancel(draft, user.id, kept_session)?;
+        Ok(())
+    })?;
+    for address in &mut user.addresses {
+        has_any |= address
+            .destination
+            .take_if(|it| is_cancelled(it.pending))
+            .is_some();
+    }
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {

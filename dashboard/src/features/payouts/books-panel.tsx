@@ -1,8 +1,9 @@
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useHasIncentives } from "@/api/incentives";
 import type { Pool } from "@/api/types";
-import { formatXel, parseAtomic } from "@/lib/amount";
-import { payouts, units } from "@/lib/messages";
+import { formatAmount, parseAtomic } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { payouts } from "@/lib/messages";
 
 import { Loaded, Panel } from "@/ui/panel";
 
@@ -28,10 +29,16 @@ function Books({ accounts }: { accounts: Accounts }) {
     [books.incentives, amount("incentives_atomic")],
     [books.bonus, amount("bonus_atomic")],
   ];
+  // Sold coins stay in the wallet, where they count as bought until the operator moves them.
+  const sales: [string, bigint][] = [
+    [books.selling, amount("selling_atomic")],
+    [books.bought, amount("bought_atomic")],
+  ];
   const rows: [string, bigint][] = [
     [books.paid, amount("paid_atomic")],
     [books.balances, amount("balances_atomic")],
     [books.in_flight, amount("in_flight_atomic")],
+    ...sales.filter(([, part]) => part !== 0n),
     [books.undistributed, amount("undistributed_atomic")],
     [books.networkFees, amount("network_fees_atomic", "network_fees_pool_atomic")],
     [books.fees, amount("pool_fees_atomic")],
@@ -56,7 +63,8 @@ function Books({ accounts }: { accounts: Accounts }) {
           >
             <dt className="text-muted">{name}</dt>
             <dd className="whitespace-nowrap">
-              {formatXel(part, { digits: 8 })} <span className="text-muted">{units.xel}</span>
+              {formatAmount(part, { digits: coin.decimals })}{" "}
+              <span className="text-muted">{coin.symbol}</span>
             </dd>
           </div>
         ))}
@@ -70,8 +78,8 @@ function Total({ name, amount }: { name: string; amount: bigint }) {
     <div>
       <p className="eyebrow">{name}</p>
       <p className="figure mt-0.5 text-[1.5rem]">
-        {formatXel(amount, { digits: 4 })}{" "}
-        <span className="text-sm font-normal text-muted">{units.xel}</span>
+        {formatAmount(amount, { digits: 4 })}{" "}
+        <span className="text-sm font-normal text-muted">{coin.symbol}</span>
       </p>
     </div>
   );

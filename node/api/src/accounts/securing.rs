@@ -54,11 +54,10 @@ pub(super) fn pending(
     };
     let until_ms = |pending| pending_until_ms(pending, now_ms).unwrap_or(0);
     for address in &user.addresses {
-        add(
-            PendingKind::WalletAdded,
-            Some(address.miner.clone()),
-            until_ms(address.pending),
-        );
+        let miner = || Some(address.miner.clone());
+        let method = address.destination.as_ref().and_then(|it| it.pending);
+        add(PendingKind::WalletAdded, miner(), until_ms(address.pending));
+        add(PendingKind::PayoutMethodChanged, miner(), until_ms(method));
     }
     for former in &user.former_addresses {
         add(
@@ -70,7 +69,10 @@ pub(super) fn pending(
     if let Some(former) = &user.former_factors {
         add(PendingKind::FactorsChanged, None, former.until_ms);
     }
-    if let Some(referrer) = view.referrer(user.id)? {
+    for coin in view.coins()? {
+        let Some(referrer) = view.in_coin(coin.params.id, |view| view.referrer(user.id))? else {
+            continue;
+        };
         add(
             PendingKind::PayeeChanged,
             Some(referrer.next_payee),

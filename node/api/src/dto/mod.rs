@@ -1,6 +1,6 @@
 //! What the API says, field by field. These types are the API; the ledger's types never are.
 //!
-//! Units: names ending in `_atomic` are decimal text in atomic units (1e-8 XEL); work and
+//! Units: names ending in `_atomic` are decimal text in the coin's atomic units; work and
 //! difficulties are decimal text in expected hashes; names ending in `_ms` are numbers, in
 //! milliseconds (points in time since the Unix epoch); `_bps` are hundredths of a percent;
 //! hashes are 64 digits of lower-case hex; ratios are decimal text with six digits, rounded
@@ -8,17 +8,20 @@
 
 pub mod account;
 pub mod admin;
+pub mod archive;
 pub mod ban;
 pub mod block;
 pub mod books;
 pub mod branding;
 pub mod change;
 pub mod cluster;
+pub mod coin;
 pub mod connect;
 pub mod drain;
 pub mod effort;
 pub mod event;
 pub mod finance;
+pub mod gateway;
 pub mod group;
 pub mod import;
 pub mod incentive;
@@ -42,6 +45,7 @@ pub mod reconcile;
 pub mod refusal;
 pub mod reward;
 pub mod rules;
+pub mod sale;
 pub mod series;
 pub mod settings;
 pub mod source;

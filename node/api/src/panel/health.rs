@@ -11,7 +11,7 @@ use crate::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use crate::dto::names::Role;
 use crate::dto::node::Daemon;
 use crate::dto::panel::{Gauges, HealthFinding, Severity};
-use raftpool_ledger::text::duration;
+use raftpool_ledger::text::{counted, duration};
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -22,15 +22,24 @@ const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;
 const TEMPLATE_AGE_MS_MAX: u64 = MINUTE_MS;
 const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
+const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
 /// The fault of a node whose price feed has no current price.
 pub const PRICE_FAULT: &str = "price";
 
+/// The last part of the key of the finding that a node does not serve miners.
+pub(super) const NOT_SERVING: &str = "not_serving";
+
 /// Fills in the findings of a status, and the health and problems that follow from them.
 pub fn judge(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
+    conclude(cluster);
+}
+
+/// Derives the health and the problems of a status from its findings.
+pub(super) fn conclude(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
     let problems = found.filter(|finding| finding.severity < Severity::Info);
     cluster.problems = problems.map(HealthFinding::line).collect();
@@ -175,7 +184,7 @@ impl Found {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");
-            self.add_about("not_serving", None, summary);
+            self.add_about(NOT_SERVING, None, summary);
         }
         let Some(vitals) = &node.vitals else {
             // An older program tells its errors in words alone.
@@ -193,6 +202,7 @@ impl Found {
         self.of_daemons(&vitals.daemons);
         self.of_process(&vitals.gauges, now_ms);
         self.of_backups(&vitals.gauges, now_ms);
+        self.of_disks(&vitals.gauges);
         self.of_certificates(&vitals.gauges, now_ms);
     }
 
@@ -270,6 +280,17 @@ impl Found {
         }
     }
 
+    fn of_disks(&mut self, gauges: &Gauges) {
+        for (disk, left_ms) in gauges.disks_full_in_ms() {
+            if left_ms < DISK_LEFT_MS_MIN {
+                let days = counted(left_ms.div_ceil(DAY_MS), "day");
+                let summary =
+                    format!("at its current growth, the {disk} disk will be full within {days}");
+                self.add(Alert::DiskFillingUp, summary);
+            }
+        }
+    }
+
     fn of_certificates(&mut self, gauges: &Gauges, now_ms: u64) {
         for certificate in &gauges.certificates {
             let purpose = certificate.purpose.as_str();
@@ -320,6 +341,7 @@ impl Found {
             summary,
             runbook: alert.map(|alert| alert.name().into()),
             fault: None,
+            coin: None,
         });
         self.all.last_mut()
     }

@@ -47,9 +47,10 @@ alerts! {
         CommandRejected;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
-        PriceUnavailable,
+        PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
-        BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow;
+        BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
+        DiskFillingUp, ArchiveIncomplete, ArchiveStalled;
     Info: MixedVersions, DrainedTooLong, PayoutsPaused, NodeStoppedBefore, NoBackup;
 }
 
@@ -57,10 +58,12 @@ impl Alert {
     /// The alert for a fault that a node reports; none for those whose own words say what to do.
     pub(super) fn of_fault(kind: &str) -> Option<Self> {
         Some(match kind {
-            "twin" | "address" => return None,
+            "twin" | "address" | "coin" => return None,
             "clock" | "ledger_time" => Self::ClockWrong,
             "disk_low" => Self::DiskLow,
             "disk_full" => Self::DiskFull,
+            "archive_file" | "archive_copies" => Self::ArchiveIncomplete,
+            "archive_stalled" => Self::ArchiveStalled,
             "dry_run" => Self::CommandRejected,
             "notifications" => Self::NoticesStuck,
             "certificate_expired" => Self::CertificateExpired,
@@ -82,6 +85,10 @@ impl Alert {
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,
             "credits_overdue" => Self::CreditsOverdue,
+            "gateway_unavailable" => Self::GatewayUnavailable,
+            "gateway_paused" => Self::GatewayPaused,
+            "sale_unresolved" => Self::SaleUnresolved,
+            "sale_approval_wanted" => Self::SaleApprovalWanted,
             _ => Self::PayoutAlarm,
         })
     }

@@ -9,14 +9,18 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use raftpool_ledger::view::{JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name};
+use raftpool_ledger::archive::DayTotal;
+use raftpool_ledger::incentives::{date_of, day_of, first_day_of_year, start_ms};
+use raftpool_ledger::view::{
+    EntryKind, JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name,
+};
 
 use super::miners::rewards_of;
 use crate::app::App;
 use crate::dto::payout::MinerPayout;
-use crate::export::miners_accounts;
+use crate::export::{ExportCoin, miners_accounts};
 use crate::parameters::places::{Named, OfMiner};
-use crate::parameters::{Asked, takes};
+use crate::parameters::{Asked, Year, takes};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::reading::At;
 use crate::spreadsheet::TableWriter;
@@ -65,7 +69,7 @@ pub(crate) async fn rewards_csv(
         "is_expected",
     ];
     let rows = found.value.into_items();
-    table("rewards", found.index, &head, &rows)
+    table(&app, "rewards", found.index, &head, &rows)
 }
 
 /// Download a miner's latest 10,000 payouts as CSV.
@@ -106,7 +110,7 @@ pub(crate) async fn payouts_csv(
         "debit_atomic",
         "transfer_atomic",
     ];
-    table("payouts", index, &head, &value)
+    table(&app, "payouts", index, &head, &value)
 }
 
 takes! {
@@ -157,7 +161,61 @@ pub(crate) async fn statement_csv(
     let mut head = vec!["index", "kind", "time_ms"];
     head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
     head.extend(miners_accounts());
-    table("statement", index, &head, &value)
+    table(&app, "statement", index, &head, &value)
+}
+
+takes! {
+    /// The period of a yearly statement.
+    OfYear {
+        /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
+        year: Option<Year>,
+    }
+}
+
+/// Download a miner's yearly statement as CSV.
+///
+/// There is one row for each UTC day and kind of journal entry. The last columns contain the changes
+/// to the miner's ledger accounts; `mature` is the balance. Amounts are in atomic units.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/yearly.csv",
+    tag = "books",
+    params(OfMiner, OfYear),
+    responses((
+        status = 200,
+        description = "Data as of the log index in the `x-raftpool-index` header",
+        body = String,
+        content_type = "text/csv"
+    ))
+)]
+pub(crate) async fn yearly_csv(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked<OfYear>,
+) -> Result<Response, Problem> {
+    let year = asked.by.year.map(|Year(year)| year);
+    let row = |((day, kind), total): ((u64, EntryKind), DayTotal)| {
+        let date = date_of(day).map(|date| date.to_string());
+        (
+            (date, entry_kind_name(kind), total.lines),
+            (total.fee_atomic > 0).then_some(total.fee_atomic),
+            MINERS_ACCOUNTS.map(|account| total.amounts.get(&account).copied()),
+        )
+    };
+    let found = app
+        .downloads
+        .about_miner(asked.min_index, address, move |view, address| {
+            let today = date_of(day_of(view.time_ms()?));
+            let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
+            let year = year.unwrap_or(current);
+            let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
+            let days = view.statement_days(address, start(year), start(year + 1))?;
+            Ok(days.into_iter().map(row).collect::<Vec<_>>())
+        });
+    let At { index, value, .. } = found.await?;
+    let mut head = vec!["date", "kind", "entries", "fee_atomic"];
+    head.extend(miners_accounts());
+    table(&app, "yearly", index, &head, &value)
 }
 
 /// One payout in the table.
@@ -188,18 +246,31 @@ impl From<MinerPayout> for Line {
     }
 }
 
+/// Except for the default coin, the file name and three last columns name the coin.
 fn table(
+    app: &App,
     name: &'static str,
     index: u64,
     head: &[&str],
     rows: &[impl serde::Serialize],
 ) -> Result<Response, Problem> {
+    let (name, coin_head, coin_cells) = match ExportCoin::of(app.coin()?) {
+        Some(coin) => (
+            format!("{}-{name}", coin.name),
+            vec!["coin", "symbol", "decimals"],
+            vec![coin.name, coin.symbol, coin.decimals.to_string()],
+        ),
+        None => (name.to_owned(), Vec::new(), Vec::new()),
+    };
     let mut text = Vec::new();
     let mut writer = TableWriter::new(&mut text);
     // The head is written even when there is no row.
     let written = writer
-        .write_record(head.iter().copied())
-        .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(row)));
+        .write_record(head.iter().copied().chain(coin_head))
+        .and_then(|()| {
+            rows.iter()
+                .try_for_each(|row| writer.serialize(&(row, &coin_cells)))
+        });
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);
     if !written {

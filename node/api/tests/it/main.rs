@@ -1,14 +1,17 @@
 //! The API over real HTTP, against a ledger in memory that was filled by real commands.
 
 mod access;
+mod account_coins;
 mod accounts;
 mod admin;
 mod answers;
+mod archive;
 mod bans;
 mod books;
 mod branding;
 mod browser;
 mod chain;
+mod coins;
 mod compatibility;
 mod contract;
 mod corrections;
@@ -16,6 +19,7 @@ mod document;
 mod doubles;
 mod events;
 mod finance;
+mod gateways;
 mod groups;
 mod health;
 mod hostile;
@@ -42,3 +46,4 @@ mod socket;
 mod support;
 mod tls;
 mod tokens;
+mod verifier;

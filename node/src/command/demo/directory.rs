@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 
+use super::miners::MINERS;
 use super::network::NODES;
-use super::pool::MINERS;
 
 /// Says that the names below are the demo's here.
 const MARK: &str = ".raftpool-demo";
@@ -17,14 +17,17 @@ const MARK_TEXT: &str =
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
 /// Files and folders in the directory itself; the logs come on top.
-const NAMES: [&str; 11] = [
+const NAMES: [&str; 14] = [
     "accounts.key",
     "authority",
     "balancer.json",
+    super::monero::NAME,
     "network.json",
     "network.log",
     "network-state.json",
     "operator.json",
+    "paypal.json",
+    "paypal-secret",
     "ports.json",
     "processes.json",
     "sample-account.json",
@@ -52,6 +55,11 @@ pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
     let mark = directory.join(MARK);
     crate::files::write(&mark, MARK_TEXT.as_bytes())
         .with_context(|| format!("cannot write {}", mark.display()))
+}
+
+/// Whether an earlier run has created this file or folder.
+pub(super) fn has(directory: &Path, name: &str) -> bool {
+    is_ours(directory) && directory.join(name).exists()
 }
 
 /// Removes what earlier runs have made, and the directory when nothing else is in it.

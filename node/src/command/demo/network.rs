@@ -9,6 +9,7 @@ use raftpool_raft::CertificateAuthority;
 use serde::{Deserialize, Serialize};
 
 use super::directory::CONFIGURATION_HEAD;
+use super::monero::DemoMonero;
 use super::{balancer, incentives};
 use crate::command::account::make_key_file;
 use crate::process::DevnetAddresses;
@@ -55,6 +56,9 @@ pub(super) struct Shared<'a> {
     /// `None` if the environment configures email.
     pub(super) mail_port: Option<u16>,
     pub(super) has_incentives: bool,
+    pub(super) monero: Option<&'a DemoMonero>,
+    /// The sections of the payment providers; may be empty.
+    pub(super) gateways: String,
 }
 
 /// Where the demo keeps what.
@@ -234,8 +238,10 @@ impl Layout {
     }
 
     pub(super) fn configure(&self, shared: &Shared<'_>, ports: &[NodePorts]) -> anyhow::Result<()> {
-        for (node, ports) in NODES.into_iter().zip(ports) {
-            write(&self.config(node), &configuration(shared, node, ports))?;
+        for (position, (node, ports)) in NODES.into_iter().zip(ports).enumerate() {
+            let mut text = configuration(shared, node, ports);
+            text.extend(shared.monero.map(|monero| monero.sections(position)));
+            write(&self.config(node), &text)?;
         }
         Ok(())
     }
@@ -300,7 +306,7 @@ key_file = "../accounts.key"
 # The miners keep the cores of this machine busy.
 hashing_nice = 0
 url = "http://localhost:{site}"
-{mail}[panel]
+{mail}{gateways}[panel]
 listen = "127.0.0.1:{panel}"
 [health]
 listen = "127.0.0.1:0"
@@ -318,6 +324,7 @@ operator_second_factor = "optional"
         api = ports.api,
         site = shared.site_port,
         mail = shared.mail_port.map(mail_section).unwrap_or_default(),
+        gateways = shared.gateways,
         rules = match shared.has_incentives {
             true => incentives::SETTINGS,
             false => "",

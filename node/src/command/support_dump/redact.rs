@@ -21,7 +21,7 @@ use crate::config::{EXAMPLE, RawConfig};
 pub(super) const REMOVED: &str = "(removed)";
 
 /// Parts of a key's name that say that its value is a secret; the path of a secret's file is none.
-const SECRET_WORDS: [&str; 4] = ["password", "secret", "token", "passphrase"];
+const SECRET_WORDS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
 /// Keys of command lines, whose arguments may be credentials.
 const COMMANDS: [&str; 1] = ["copy_command"];
 /// Keys of the parts of a request to a gateway, into which a credential may be written though it has a
@@ -260,6 +260,15 @@ mod tests {
     }
 
     #[test]
+    fn a_bucket_is_shown_without_its_credentials() {
+        let text = "[backup.remote]\nbucket = \"pool\"\nkey_id = \"AKIA123\"\n\
+                    secret_key_file = \"hunter2\"\n";
+        let cleaned = configuration(text).unwrap();
+        assert!(cleaned.contains("bucket = \"pool\""), "{cleaned}");
+        assert!(!cleaned.contains("AKIA123") && !cleaned.contains("hunter2"));
+    }
+
+    #[test]
     fn nothing_that_lets_anybody_in_stays_in_a_configuration() {
         let text = r#"
 # the password is hunter1
@@ -308,6 +317,16 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
+    fn the_section_of_a_coin_is_cleaned_like_the_top_level() {
+        let text = "[coins.xelis.wallet]\nurl = \"http://u:hunter1@127.0.0.1:1\"\n\
+                    pasword = \"hunter2\"\n[coins.xelis.options]\nkey2 = \"hunter3\"\n\
+                    [coins.unknown.wallet]\nusername = \"hunter4\"\n";
+        let cleaned = configuration(text).expect("TOML");
+        assert!(!cleaned.contains("hunter"), "{cleaned}");
+        assert!(cleaned.contains("http://127.0.0.1:1"), "{cleaned}");
+    }
+
+    #[test]
     fn keys_under_their_former_names_are_kept() {
         let (known, reference) = (Redaction::new().known, crate::config::reference());
         let notes = reference.split("Alias: `").skip(1);
@@ -337,8 +356,8 @@ body = "key=hunter15&text={text}"
         let shown = configuration(&whole).unwrap_or_else(|_| panic!("no TOML: {whole}"));
         assert_eq!(
             shown.matches(REMOVED).count(),
-            5,
-            "arguments and templates: {shown}"
+            7,
+            "arguments, templates and key IDs: {shown}"
         );
     }
 

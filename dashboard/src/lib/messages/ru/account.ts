@@ -1,3 +1,4 @@
+import { coin } from "@/coins/current";
 import type { Translation } from "../../translation";
 import type * as english from "../account";
 import { counted } from "./plural";
@@ -14,6 +15,7 @@ export const frame = {
     access: "Токены и ссылки",
     data: "Ваши данные",
     fees: "Скидки и рефералы",
+    payouts: "Способ выплаты",
   },
   logOut: "Выйти",
   closed: {
@@ -42,8 +44,9 @@ export const entry = {
     secured: "Аккаунт защищён. Войдите с новым паролем.",
   },
   register: "Регистрация",
-  registerIntro:
-    "Почта и кошелёк не нужны. Майнеры по-прежнему подключаются с вашим адресом XELIS.",
+  get registerIntro() {
+    return `Почта и кошелёк не нужны. Майнеры по-прежнему подключаются с вашим адресом ${coin.display_name}.`;
+  },
   registerClosed: "Регистрация сейчас закрыта.",
   awaitsApproval: "Аккаунт создан. Вы сможете войти, когда его одобрит оператор пула.",
   keepPassword:
@@ -95,7 +98,9 @@ export const followed = {
   followed: "Отслеживается",
   add: "Отслеживать адрес",
   addHint: "У адреса должна быть хотя бы одна принятая шара на этом пуле.",
-  field: "Адрес XELIS",
+  get field() {
+    return `Адрес ${coin.display_name}`;
+  },
   follow: "Отслеживать",
   settings: "Настройки",
   prove: "Подтвердить",
@@ -121,6 +126,7 @@ export const security = {
       contact_removed: "Канал удалён",
       factors_changed: "Изменены",
       payee_changed: "Новый адрес для отчислений",
+      payout_method_changed: "Новый способ выплаты",
     },
   },
   secure: {

@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings};
 use raftpool_ledger::settings::{offer, offered};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::gateway::{self, GatewaySection};
 use super::incentives::IncentivesSection;
 use super::values::Input::{self, Amount, AmountOrNone, Fixed, Number, OneOf, SomeOf, Switch};
 use super::values::{Choice, SettingField, several};
@@ -19,6 +21,36 @@ const SCHEMES: &[(&str, &str)] = &[
     ("pps", "PPS"),
     ("fpps", "FPPS"),
 ];
+
+/// The settings that apply to all coins, and that only the default coin has.
+const POOL_WIDE: [&str; 2] = ["registration", "operator_second_factor"];
+
+impl SettingsSection {
+    /// The defaults for a coin; [`Default`] gives those of the default coin.
+    pub fn for_coin(params: &CoinParams) -> Self {
+        Self {
+            payout_threshold_atomic: default_threshold_atomic(params),
+            payout_payees_max: params.payees_max,
+            ..Self::default()
+        }
+    }
+}
+
+/// The panel's form for a coin.
+pub(crate) fn fields(params: &CoinParams) -> Vec<SettingField> {
+    let mut fields = all_fields(params.currency.symbol());
+    fields.retain(|field| params.id.is_default() || !POOL_WIDE.contains(&field.key));
+    let expand = |field: SettingField| match field.key {
+        "gateway" => gateway::fields(field.group),
+        _ => vec![field],
+    };
+    fields.into_iter().flat_map(expand).collect()
+}
+
+/// A tenth of a coin.
+fn default_threshold_atomic(params: &CoinParams) -> u64 {
+    params.currency.one_atomic().div_ceil(10)
+}
 
 /// A row is a field of the ledger's [`Settings`] with the text of the reference, its type and default in
 /// the configuration, and its input, label and perhaps a hint in the panel.
@@ -65,9 +97,14 @@ macro_rules! settings {
             }
         }
 
-        /// The panel's form.
-        pub(crate) fn fields() -> Vec<SettingField> {
-            let field = |group, key, input, label, hint| SettingField { group, key, input, label, hint };
+        fn all_fields(symbol: &str) -> Vec<SettingField> {
+            let field = |group, key, input: Input, label: &str, hint| {
+                let label = match input {
+                    Amount | AmountOrNone => format!("{label} ({symbol})"),
+                    _ => label.to_owned(),
+                };
+                SettingField { group, key, input, label, hint }
+            };
             vec![
                 field("Schemes and fees", "schemes", SomeOf(SCHEMES), "Schemes offered", ""),
                 $($(field($group, stringify!($key), $input, $label, concat!($($hint)?)),)+)+
@@ -103,19 +140,21 @@ settings! {
             "The pool’s fees are credited to these addresses once a day. The shares must add up to 100%.";
     }
     "Payouts" {
-        /// Payout threshold: the minimum balance for a payout, in atomic units (1e-8 XEL).
-        payout_threshold_atomic: u64 = 10_000_000, Amount, "Payout threshold (XEL)";
+        /// Payout threshold: the minimum balance for a payout, in atomic units.
+        payout_threshold_atomic: u64 = default_threshold_atomic(&CoinParams::DEFAULT),
+            Amount, "Payout threshold";
         /// Minimum time between payouts, in milliseconds.
         payout_interval_ms: u64 = 3_600_000, Number(3), "Payout interval (seconds)";
         /// Maximum number of recipients per transaction.
-        payout_payees_max: u32 = 255, Number(0), "Maximum recipients per payout";
+        payout_payees_max: u32 = CoinParams::DEFAULT.payees_max,
+            Number(0), "Maximum recipients per payout";
         /// Maximum total debited from balances by payouts per UTC day, in atomic units. 0 means no
         /// limit.
-        payout_daily_limit_atomic: u64 = 0, Amount, "Daily limit (XEL)", "Enter 0 for no limit.";
+        payout_daily_limit_atomic: u64 = 0, Amount, "Daily limit", "Enter 0 for no limit.";
         /// Payouts above this amount, in atomic units, require operator approval. If unset, no
         /// payout requires approval; with 0, every payout does.
         payout_approval_above_atomic: Option<u64> = None,
-            AmountOrNone, "Approval above (XEL)",
+            AmountOrNone, "Approval above",
             "Leave empty to disable approvals. Enter 0 to require approval for every payout.";
         /// Whether a payout that requires approval must be approved by two operators.
         payout_two_approvals: bool = false,
@@ -131,13 +170,26 @@ settings! {
         /// Reserve floor, in atomic units. While the reserve is below it, new PPS and FPPS work is
         /// credited under PPLNS.
         reserve_floor_atomic: u64 = 0,
-            Amount, "Floor (XEL)",
+            Amount, "Floor",
             "While the reserve is below this amount, new work is credited under PPLNS.";
     }
     "Incentives" {
         /// Incentives funded from pool fees: rebates, referral commissions and a bonus. All are
         /// disabled by default.
         incentives: IncentivesSection = IncentivesSection::default(), Input::Incentives, "Incentives";
+    }
+    "History" {
+        /// Number of days with work for which the ledger keeps full detail: 100 to 36500, or 0 for
+        /// the default of 120. Older months are moved to the archive and are still served.
+        history_days: u32 = 0, Number(0), "Full detail (days)", "Enter 0 for the default of 120 days.";
+        /// Whether the ledger keeps all history instead of moving it to the archive.
+        history_forever: bool = false,
+            Switch(&[("false", "Move to the archive"), ("true", "Keep in the ledger")]), "Older history";
+    }
+    "Payment gateways" {
+        /// The terms on which the pool buys miners' balances and pays for them through PayPal or
+        /// Stripe. Disabled by default.
+        gateway: GatewaySection = GatewaySection::default(), Fixed, "Payment gateways";
     }
     "Accounts" {
         /// Account registration policy: "open" (anyone can register), "approved" (anyone can

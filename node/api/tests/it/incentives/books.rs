@@ -23,11 +23,11 @@ async fn statement_table_and_earnings_add_up_with_all_three_kinds() -> Result<()
     assert_eq!(
         rows.collect::<Vec<_>>(),
         [
-            "kind day,fee_atomic,mature,in_flight,paid,network_fees,debt",
-            &format!("bonus_paid {SUNDAY},,{bonus},,,,"),
-            &format!("commissions_paid {FRIDAY},,117000,,,,"),
-            &format!("rebates_paid {FRIDAY},,250000,,,,"),
-            "block_settled ,1000000,199000000,,,,",
+            "kind day,fee_atomic,mature,in_flight,paid,network_fees,debt,selling,sold",
+            &format!("bonus_paid {SUNDAY},,{bonus},,,,,,"),
+            &format!("commissions_paid {FRIDAY},,117000,,,,,,"),
+            &format!("rebates_paid {FRIDAY},,250000,,,,,,"),
+            "block_settled ,1000000,199000000,,,,,,",
         ]
     );
     let older = format!("statement.csv?before={}", lines[2]["index"]);
@@ -99,8 +99,8 @@ async fn only_the_export_of_a_pool_that_had_incentives_has_another_form() -> Res
     assert_eq!(never, json!([1, "accounts entry head line miner", false]));
     let scene = Scene::credited(BOB).await?;
     set_rules(&scene.pool, None)?;
-    let kinds = "accounts bonus bonus_part credit entry head line miner rules";
-    assert_eq!(form(&scene.pool, "").await?, json!([2, kinds, true]));
+    let kinds = "accounts bonus bonus_part credit entry head line miner rules work";
+    assert_eq!(form(&scene.pool, "").await?, json!([3, kinds, true]));
     let part = form(&scene.pool, "?miner=xet:bob").await?;
     assert_eq!(part, json!([2, "entry head line", true]));
     Ok(())

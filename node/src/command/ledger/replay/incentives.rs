@@ -1,6 +1,8 @@
 //! Rebates, commissions and bonuses computed again, by the documented formulas and not by the ledger's
 //! code, and compared with the journal, which comes before them in an export.
 
+mod standing;
+
 use std::collections::BTreeMap;
 
 use raftpool_api::dto::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
@@ -13,11 +15,12 @@ use raftpool_ledger::view::EntryKind::{self, BonusPaid, CommissionsPaid, Rebates
 use raftpool_ledger::view::{account_name, entry_kind_name};
 use ruint::aliases::U256;
 
-use crate::amount::xel;
+use crate::pool_coin::PoolCoin;
 
 /// What is kept of the rows so far.
 #[derive(Default)]
 pub(super) struct Recount {
+    pub(super) coin: PoolCoin,
     unfinished_day: Option<u64>,
     rules: Vec<RulesRow>,
     /// Of the entry whose lines follow: the day that it credits, or else that of its time.
@@ -25,6 +28,7 @@ pub(super) struct Recount {
     miners: BTreeMap<String, Booked>,
     days: BTreeMap<u64, PassedOn>,
     bonuses: BTreeMap<u64, Shared>,
+    work: standing::DailyWork,
     credits: u64,
     problems: Vec<String>,
 }
@@ -93,6 +97,7 @@ impl Recount {
                 self.bonuses.insert(bonus.day, Shared { bonus, work, paid });
             }
             ExportRow::BonusPart(part) => self.part(part),
+            ExportRow::Work(work) => self.work.add(work),
             ExportRow::Credit(credit) => self.credit(credit),
             ExportRow::Accounts { .. } | ExportRow::Miner { .. } => {}
         }
@@ -131,6 +136,7 @@ impl Recount {
     fn credit(&mut self, credit: &CreditRow) {
         let (miner, day, fee) = (credit.miner.as_str(), credit.day, credit.fee_atomic.0);
         self.credits += 1;
+        self.problems.extend(self.work.problem(credit));
         for (kind, due) in [
             (RebatesPaid, credit.rebate_atomic.0),
             (CommissionsPaid, credit.commission_atomic.0),
@@ -184,9 +190,8 @@ impl Recount {
 
     fn compare(&mut self, whose: &str, day: u64, what: &str, found: u128, computed: u128) {
         if found != computed {
-            let (found, computed) = (xel(found), xel(computed));
-            let problem =
-                format!("{whose}, day {day}: {what} is {found} XEL, expected {computed} XEL");
+            let (found, computed) = (self.coin.amount(found), self.coin.amount(computed));
+            let problem = format!("{whose}, day {day}: {what} is {found}, expected {computed}");
             self.problems.push(problem);
         }
     }
