@@ -25,17 +25,6 @@ const SCHEMES: &[(&str, &str)] = &[
 /// The settings that apply to all coins, and that only the default coin has.
 const POOL_WIDE: [&str; 2] = ["registration", "operator_second_factor"];
 
-impl SettingsSection {
-    /// The defaults for a coin; [`Default`] gives those of the default coin.
-    pub fn for_coin(params: &CoinParams) -> Self {
-        Self {
-            payout_threshold_atomic: default_threshold_atomic(params),
-            payout_payees_max: params.payees_max,
-            ..Self::default()
-        }
-    }
-}
-
 /// The panel's form for a coin.
 pub(crate) fn fields(params: &CoinParams) -> Vec<SettingField> {
     let mut fields = all_fields(params.currency.symbol());
