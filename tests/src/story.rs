@@ -13,6 +13,7 @@ use crate::wait;
 
 /// Network difficulty of the tests that hash: a block is found in less than a second.
 const NETWORK_DIFFICULTY: u64 = 24;
+const BLOCK_SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
 
 /// A network on which a scripted miner finds blocks by real hashing, and on which only the test
 /// makes other blocks.
@@ -44,13 +45,16 @@ impl<'a> From<&'a Pool> for Through<'a> {
     }
 }
 
-/// Finds a block as the first of [`MINERS`], and returns its hash once the ledger has it.
+/// Finds a block as the first of [`MINERS`], and returns its hash once the ledger has it and the
+/// node has submitted it to the network.
 ///
 /// # Errors
 /// When the share is refused, or the block is not recorded in time.
 pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
-    let Through { node, .. } = pool.into();
+    let Through { network, node } = pool.into();
     let before = number_of_blocks(node).await?;
+    let submissions = async || node.metric(BLOCK_SUBMISSIONS).await;
+    let submitted = submissions().await?;
     let stratum = node.stratum().context("the node serves no miners")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "finder", "x").await?;
     miner.mine(NETWORK_DIFFICULTY).await?;
@@ -65,10 +69,14 @@ pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
         "the block is not in the ledger"
     );
     let blocks = node.api("/api/v1/blocks?limit=1").await?;
-    Ok(blocks["items"][0]["hash"]
-        .as_str()
-        .context("hash")?
-        .to_owned())
+    let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
+    // A block is submitted while it is recorded, so the ledger can have it before the daemon does.
+    wait::until("the block is submitted", DEADLINE, || async {
+        let is_in_chain = network.has_block(hash).await.unwrap_or(false);
+        Ok((is_in_chain || submissions().await? > submitted).then_some(()))
+    })
+    .await?;
+    Ok(hash.to_owned())
 }
 
 async fn number_of_blocks(node: &NodeProcess) -> Result<u64> {

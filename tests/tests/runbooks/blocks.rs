@@ -113,19 +113,18 @@ async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator()
     pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64}))
         .await?;
     // The next template carries the call; a job may be older than that.
-    let hash = loop {
-        let hash = find_block(&pool).await?;
-        if pool.network_state().await?["mempool"] == json!([]) {
-            break hash;
-        }
-    };
+    while pool.network_state().await?["mempool"] != json!([]) {
+        find_block(&pool).await?;
+    }
+    // As an operator does, take the block and the amount from the alarm.
     let told = alarm(&pool, AlarmKind::ImplausibleReward).await?;
+    let hash = told.split(' ').find(|word| word.len() == 64);
     let amount = told
         .split("a reward of ")
         .nth(1)
         .and_then(|rest| rest.split_once(" XEL"));
     let amount = format!("{} XEL", amount.context("amount")?.0);
-    let values = [("HASH", hash.as_str()), ("AMOUNT", amount.as_str())];
+    let values = [("HASH", hash.context("hash")?), ("AMOUNT", &amount)];
     follow(&pool, "DaemonsDisagree", "If only one daemon", &values).await?;
     check_paid_exactly(&pool).await.map(drop)
 }
