@@ -156,6 +156,12 @@ pub trait Chain: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Why the mining server has withdrawn its jobs, such as an unsupported fork; `None` while it starts
+    /// or serves jobs. It raises the alert `JobsStopped`.
+    fn jobs_fault(&self) -> Option<String> {
+        None
+    }
+
     /// Handles a `Daemon`, `Wallet` or `Opaque` request that `from_node`, an authenticated member, sent
     /// through its [`CoinPeers`]. It uses only this node's own daemons and wallet. An error means that
     /// nothing was executed.

@@ -41,8 +41,8 @@ use anyhow::Context;
 use futures_util::future::join_all;
 use raftpool_api::panel::{PanelParts, PanelServer};
 use raftpool_api::{
-    AdminCoinParts, AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, CoinParts, HealthParts,
-    HealthServer,
+    AdminCoinParts, AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, CoinParts,
+    HealthCoinParts, HealthParts, HealthServer,
 };
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
@@ -147,7 +147,7 @@ impl Node {
         };
         let admin = AdminServer::start(&config.admin_socket(), parts).await;
         let admin = admin.context("cannot open the admin socket")?;
-        let health = start_health(&config, &raft, &live[0], &coins).await?;
+        let health = start_health(&config, &raft, &live, &coins).await?;
         let https = Https::start(&config, &registry, &raft)?;
         control.share_certificate(https.shared.as_ref());
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
@@ -352,16 +352,20 @@ async fn start_naming(
 async fn start_health(
     config: &Config,
     raft: &Arc<RaftNode>,
-    live: &Arc<Facts>,
+    live: &[Arc<Facts>],
     coins: &NodeCoins,
 ) -> anyhow::Result<Option<HealthServer>> {
     let Some(address) = config.raw.health.listen else {
         return Ok(None);
     };
+    let of_coin = |(coin, live): (&Arc<NodeCoin>, &Arc<Facts>)| HealthCoinParts {
+        id: coin.id,
+        live: live.clone(),
+        registry: coin.registry.clone(),
+    };
     let parts = HealthParts {
         cluster: raft.clone(),
-        live: live.clone(),
-        registries: Vec::from_iter(coins.iter().map(|it| (it.id, it.registry.clone()))),
+        coins: coins.iter().zip(live).map(of_coin).collect(),
     };
     let started = HealthServer::start(address, parts).await;
     Ok(Some(

@@ -92,6 +92,15 @@ impl PoolCoin {
         }
     }
 
+    /// The commands that decide on a payout, with its ID if several payouts are open.
+    pub(crate) fn approve_or_reject(&self, payout_id: u64, open_payouts: usize) -> String {
+        let [approve, reject] = ["approve", "reject"].map(|verb| match open_payouts > 1 {
+            true => self.command(&format!("payout {verb} CONFIG {payout_id}")),
+            false => self.command(&format!("payout {verb}")),
+        });
+        format!("{approve} or {reject}")
+    }
+
     /// Whether the API's nonces and topoheights mean anything to an operator of this coin.
     pub(crate) fn shows_nonces(&self) -> bool {
         self.is_default

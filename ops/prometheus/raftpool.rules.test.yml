@@ -334,13 +334,13 @@ tests:
       - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="unsupported_fork"}', values: '1x10' }
       - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="no_daemon"}', values: '0x10' }
     alert_rule_test:
-      - alertname: MoneroJobsStopped
+      - alertname: JobsStopped
         eval_time: 2m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', coin: 'monero', reason: 'unsupported_fork', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has stopped serving Monero jobs (unsupported_fork)'
-              runbook: ops/runbooks/MoneroJobsStopped.md
+              runbook: ops/runbooks/JobsStopped.md
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '0x10' }
@@ -870,7 +870,7 @@ tests:
       - { alertname: MixedVersions, eval_time: 2h, exp_alerts: [] }
       - { alertname: DrainedTooLong, eval_time: 2h, exp_alerts: [] }
       - { alertname: TemplateStale, eval_time: 2h, exp_alerts: [] }
-      - { alertname: MoneroJobsStopped, eval_time: 2h, exp_alerts: [] }
+      - { alertname: JobsStopped, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }

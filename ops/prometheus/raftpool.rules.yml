@@ -104,13 +104,13 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}{{ $labels.instance }} has received no new block template for {{ $value | humanizeDuration }}'
           runbook: ops/runbooks/TemplateStale.md
-      - alert: MoneroJobsStopped
+      - alert: JobsStopped
         expr: 'raftpool_monero_jobs_stopped == 1'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} has stopped serving Monero jobs ({{ $labels.reason }})'
-          runbook: ops/runbooks/MoneroJobsStopped.md
+          runbook: ops/runbooks/JobsStopped.md
       - alert: DaemonUnhealthy
         expr: 'raftpool_daemon_healthy == 0'
         for: 5m

@@ -3,6 +3,7 @@
 //! Node 1 has the pool's wallet and the miners. Node 3 has no wallet, and dies as the leader after it has
 //! stored the payout's transaction. Node 2 has no Monero section, and finishes the payout.
 
+mod browser;
 mod mining;
 mod operations;
 mod world;
@@ -30,16 +31,35 @@ async fn monero_is_mined_and_paid_exactly_once_with_the_real_daemon_and_wallet()
 
 async fn run(world: &mut World) -> Result<()> {
     let block = mining::mine(world).await?;
+    check_readiness(world).await?;
     world.step("prove ownership");
     prove_ownership(world).await?;
     let backup = operations::back_up(world)?;
     let payout = pay(world, &block).await?;
-    world.step("verify, export, replay and doctor");
-    operations::inspect(world).await?;
+    world.step("verify, export, replay, doctor and the site");
+    let browsing = browser::switch_coins(world)?;
+    let inspected = operations::inspect(world).await;
+    inspected.and(browsing.await?)?;
     world.step("restore and reconcile");
     operations::restore(world, &backup, &payout).await?;
     world.step("done");
     Ok(())
+}
+
+/// A load balancer sends Monero's miners only to the nodes that serve them.
+async fn check_readiness(world: &World) -> Result<()> {
+    let (first, second) = (world.pool.member(1)?, world.pool.member(2)?);
+    let path = "/api/v1/coins/monero/readyz?for=stratum";
+    wait::until("only node 1 is ready for Monero", DEADLINE, || async {
+        let seen = [
+            first.process.probe(path).await?,
+            second.process.probe(path).await?,
+            second.process.probe("/readyz?for=stratum").await?,
+        ];
+        ensure!(seen == [200, 503, 200], "the probes returned {seen:?}");
+        Ok(Some(()))
+    })
+    .await
 }
 
 /// Only a signature with the wallet's spend key opens a session.

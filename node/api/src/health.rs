@@ -20,7 +20,7 @@ use crate::parameters::Parameters;
 use crate::problem::Problem;
 
 pub(crate) use checks::Checks;
-pub use server::{HealthError, HealthParts, HealthServer};
+pub use server::{HealthCoinParts, HealthError, HealthParts, HealthServer};
 
 use checks::Purpose;
 

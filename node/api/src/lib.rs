@@ -84,7 +84,7 @@ pub use document::openapi_json;
 pub use drain::DrainControl;
 pub use facts::{About, BuildFacts, Condition, LiveFacts, NodeFacts, PayoutFacts, TemplateFacts};
 pub use gateways::{GatewayAccess, Onboarding};
-pub use health::{HealthError, HealthParts, HealthServer};
+pub use health::{HealthCoinParts, HealthError, HealthParts, HealthServer};
 pub use issuer::TokenIssuer;
 pub use payouts::{BlockOrigin, BlockPayment, Finding, PayoutInsight};
 pub use problem::ProblemBody;

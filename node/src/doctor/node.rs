@@ -171,22 +171,25 @@ fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
         let seen = format!("paused: {reason}");
         findings.push(Finding::warning(&subject, seen, &advice));
     }
-    if let Some(open) = &status.open_payout {
-        // Alarms are among the problems of the cluster; this is what it looks like before there is one.
-        if let Some(step) = &status.payout_step {
-            let seen = format!("payout {}: {step}", open.summary.id);
-            findings.push(Finding::fine(&subject, seen));
-        }
-        let mut all = status.open_payouts.iter();
-        if open.summary.awaits_approval || all.any(|open| open.payout.summary.awaits_approval) {
-            let (approve, reject) = (
-                coin.command("payout approve"),
-                coin.command("payout reject"),
-            );
-            let advice = format!("run {approve} or {reject}");
-            let seen = "a payout is awaiting approval";
-            findings.push(Finding::warning(&subject, seen, &advice));
-        }
+    // An older node reports only the oldest payout.
+    let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
+    let open = status.open_payout.iter().chain(later);
+    let open: Vec<_> = open.map(|payout| &payout.summary).collect();
+    // Alarms are among the problems of the cluster; this is what it looks like before there is one.
+    if let Some(step) = &status.payout_step
+        && !open.is_empty()
+    {
+        let ids: Vec<_> = open.iter().map(|payout| payout.id.to_string()).collect();
+        let seen = match ids.as_slice() {
+            [id] => format!("payout {id}: {step}"),
+            _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
+        };
+        findings.push(Finding::fine(&subject, seen));
+    }
+    for payout in open.iter().filter(|payout| payout.awaits_approval) {
+        let advice = format!("run {}", coin.approve_or_reject(payout.id, open.len()));
+        let seen = format!("payout {} is awaiting approval", payout.id);
+        findings.push(Finding::warning(&subject, seen, &advice));
     }
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
@@ -195,4 +198,52 @@ fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
         findings.push(Finding::warning(&coin.key("blocks"), seen, &advice));
     }
     findings
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn payout(id: u64, awaits_approval: bool) -> Value {
+        json!({
+            "id": id, "status": "reserved", "nonce": id, "payees": 1, "debit_atomic": "2",
+            "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": awaits_approval,
+            "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
+            "approvals_needed": 1,
+        })
+    }
+
+    fn findings(oldest: &Value, all: &[Value], coin: &PoolCoin) -> Vec<Finding> {
+        let status = json!({
+            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
+            "stray_blocks": {"kept": 0, "unacknowledged": 0}, "payout_step": "waiting",
+            "open_payout": oldest, "open_payouts": all,
+        });
+        of_payouts(&serde_json::from_value(status).unwrap(), coin)
+    }
+
+    #[test]
+    fn every_open_payout_is_named_and_the_advice_has_its_id() {
+        let all = [payout(3, false), payout(4, true), payout(5, true)];
+        let found = findings(&all[0], &all, &PoolCoin::sample());
+        let seen: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
+        let expected = [
+            "payouts 3, 4, 5 are open; latest step: waiting",
+            "payout 4 is awaiting approval",
+            "payout 5 is awaiting approval",
+        ];
+        assert_eq!(seen, expected);
+        let advice = found[2].advice.as_deref().unwrap();
+        assert!(advice.contains("approve CONFIG 5 --coin"), "{advice}");
+    }
+
+    #[test]
+    fn an_older_nodes_only_payout_needs_no_id() {
+        let found = findings(&payout(3, true), &[], &PoolCoin::default());
+        assert_eq!(found[0].seen, "payout 3: waiting");
+        let advice = "run `raftpool payout approve` or `raftpool payout reject`";
+        assert_eq!(found[1].advice.as_deref(), Some(advice));
+    }
 }

@@ -200,9 +200,8 @@ impl Drainer {
     async fn obstacle(&self) -> Option<String> {
         let statuses = self.cluster_admin.look_again().await;
         obstacle_in(&statuses[&CoinId::DEFAULT]).or_else(|| {
-            let coins = self.cluster_admin.coins.iter();
-            let mut mined = coins.filter(|coin| coin.serving.stratum_addresses().is_some());
-            let coin = mined.find(|coin| !is_served_elsewhere(&statuses[&coin.id]))?;
+            let mut coins = self.cluster_admin.coins.iter();
+            let coin = coins.find(|coin| is_served_only_here(&statuses[&coin.id]))?;
             Some(format!("no other node serves {} miners", coin.name()))
         })
     }
@@ -274,6 +273,13 @@ fn is_served_elsewhere(status: &ClusterStatus) -> bool {
     nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
 }
 
+/// Whether draining would leave the miners of this status's coin without a node. A coin that has no jobs
+/// here either has no miners to lose, and its outage must not hold up maintenance or an upgrade.
+fn is_served_only_here(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    nodes.any(|node| node.id == status.node_id && node.serving) && !is_served_elsewhere(status)
+}
+
 /// What speaks against draining the node that gave this answer.
 fn obstacle_in(status: &ClusterStatus) -> Option<String> {
     let others = || status.nodes.iter().filter(|node| node.id != status.node_id);
@@ -337,6 +343,20 @@ mod tests {
         mark.set(Some(Phase::Waiting));
         drop(asking);
         assert!(mark.is_draining());
+    }
+
+    #[test]
+    fn a_coin_prevents_draining_only_on_the_last_node_that_serves_it() {
+        let prevents = |serving: [bool; 2]| {
+            let mut coin = status(&[(1, true, Some("asking")), (2, true, None)]);
+            for (node, serving) in coin.nodes.iter_mut().zip(serving) {
+                node.serving = serving;
+            }
+            is_served_only_here(&coin)
+        };
+        assert!(prevents([true, false]));
+        assert!(!prevents([true, true]));
+        assert!(!prevents([false, false]), "an outage on every node");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::dto::word::Words;
-use raftpool_api::panel::PRICE_FAULT;
+use raftpool_api::panel::{JOBS_FAULT, PRICE_FAULT};
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
@@ -358,6 +358,9 @@ fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
             None => report.serving = true,
         }
         report.connections = mining.stratum.connections() as u64;
+        if let Some(detail) = serving.chain.jobs_fault() {
+            faults.push(fault(JOBS_FAULT, &detail));
+        }
     }
     let daemons = serving.chain.daemons();
     let reports = daemons.iter().map(|daemon| DaemonReport {

@@ -12,6 +12,9 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
   const isDue = !next || next <= (pool?.node.now_ms ?? 0);
+  // An older node reports only the oldest open payout.
+  const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
+  const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);
   return (
     <StatSheet
       stats={[
@@ -28,12 +31,8 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
         { label: schedule.next, value: pool && (isDue ? schedule.now : <When at_ms={next} />) },
         {
           label: schedule.open,
-          value:
-            pool &&
-            (pool.payouts.open
-              ? formatAmount(pool.payouts.open.transfer_atomic, { digits: 4 })
-              : schedule.none),
-          unit: pool?.payouts.open ? coin.symbol : undefined,
+          value: pool && (open.length > 0 ? formatAmount(sending, { digits: 4 }) : schedule.none),
+          unit: open.length > 0 ? coin.symbol : undefined,
         },
         {
           label: schedule.queue,

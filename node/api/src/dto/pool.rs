@@ -211,8 +211,11 @@ pub struct Window {
 pub struct PayoutState {
     /// The reason that payouts are paused; null if they are not paused.
     pub paused_reason: Option<String>,
-    /// The open (not yet final) payout.
+    /// The oldest open (not yet final) payout.
     pub open: Option<PayoutSummary>,
+    /// All open payouts, oldest first. Some coins have several at once.
+    #[serde(default)]
+    pub open_payouts: Vec<PayoutSummary>,
     /// Time at which the latest payout was reserved.
     pub last_reserved_at_ms: Option<u64>,
     /// Earliest time of the next payout; null before the first payout or until the pool is set up.

@@ -4,22 +4,24 @@
 //! ledger and patience of its own, and no limit of requests, since those who may reach it are the
 //! operator's own.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::{HeaderValue, Uri, header};
 use axum::response::Response;
 use axum::routing::get;
 use prometheus::Registry;
 use raftpool_ledger::Cluster;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::coin::{CoinCluster, CoinId};
 use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
 use super::{Checks, answer_livez, answer_readyz};
+use crate::coins::{Coins, Unserved, by_coin};
 use crate::facts::LiveFacts;
 use crate::metrics::Scraped;
 use crate::problem::Problem;
@@ -46,10 +48,18 @@ const READS_MAX: usize = 4;
 pub struct HealthParts {
     /// The cluster; only read.
     pub cluster: Arc<dyn Cluster>,
-    /// What only the running process knows, for the default coin.
+    /// The supported coins, including the default coin.
+    pub coins: Vec<HealthCoinParts>,
+}
+
+/// The sources of one coin's readiness and metrics.
+pub struct HealthCoinParts {
+    /// The coin.
+    pub id: CoinId,
+    /// What only the running process knows.
     pub live: Arc<dyn LiveFacts>,
-    /// The metrics of each coin; those of the default coin are the process's.
-    pub registries: Vec<(CoinId, Registry)>,
+    /// The coin's metrics; those of the default coin are the process's.
+    pub registry: Registry,
 }
 
 /// Why there is no listener for probes.
@@ -97,18 +107,29 @@ impl HealthServer {
     }
 }
 
+/// As on the API's listener, `/api/v1/coins/{name}/readyz` reaches that coin's router.
 fn router(parts: HealthParts) -> Router {
-    let HealthParts {
-        cluster,
-        live,
-        registries,
-    } = parts;
+    let HealthParts { cluster, coins } = parts;
     // Probes never ask for an index.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
-    let health = Health {
-        checks: Checks::new(cluster, live, reader.clone()),
-        scraped: Scraped::new(reader, registries.into_iter().collect()),
-    };
+    let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
+    let scraped = Scraped::new(reader.clone(), registries.collect());
+    let (mut routers, mut shared) = (BTreeMap::new(), None);
+    for HealthCoinParts { id, live, .. } in coins {
+        let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
+        let shared = shared.get_or_insert_with(new);
+        let own_reader = reader.over(&CoinCluster::of(cluster.clone(), id));
+        let health = Health {
+            checks: shared.for_coin(live, own_reader),
+            scraped: scraped.clone(),
+        };
+        routers.insert(id, of_coin(health));
+    }
+    let served = Coins::new(&reader, routers.keys().copied());
+    by_coin(served, routers)
+}
+
+fn of_coin(health: Health) -> Router {
     let no_store = HeaderValue::from_static("no-store");
     Router::new()
         .route("/livez", get(livez))
@@ -135,8 +156,8 @@ async fn show_metrics(State(health): State<Health>) -> Result<Response, Problem>
     health.scraped.text().await
 }
 
-async fn unknown_path() -> Problem {
-    let detail =
-        "this listener serves only /livez, /readyz and /metrics; the API has a separate listener";
-    Problem::new(crate::problem::UNKNOWN_PATH, detail)
+async fn unknown_path(request: Request) -> Problem {
+    let detail = "this listener serves only /livez, /readyz, /api/v1/coins/NAME/readyz and \
+                  /metrics; the API has a separate listener";
+    Unserved::of(&request).unwrap_or_else(|| Problem::new(crate::problem::UNKNOWN_PATH, detail))
 }

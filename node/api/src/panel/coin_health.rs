@@ -9,7 +9,8 @@ use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::HealthFinding;
 
 /// The alerts about one coin's daemons, wallet or funds.
-const COIN_ALERTS: [Alert; 19] = [
+const COIN_ALERTS: [Alert; 20] = [
+    Alert::JobsStopped,
     Alert::TemplateStale,
     Alert::DaemonUnhealthy,
     Alert::DaemonsApart,

@@ -29,6 +29,9 @@ const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 /// The fault of a node whose price feed has no current price.
 pub const PRICE_FAULT: &str = "price";
 
+/// The fault of a node that has withdrawn a coin's jobs, because work on them would be wasted.
+pub const JOBS_FAULT: &str = "jobs_stopped";
+
 /// The last part of the key of the finding that a node does not serve miners.
 pub(super) const NOT_SERVING: &str = "not_serving";
 
@@ -178,9 +181,12 @@ impl Found {
         if let Some(lag) = node.lag.filter(|lag| *lag > LAG_ENTRIES_MAX) {
             self.add(Alert::FollowerLags, format!("{lag} log entries behind"));
         }
+        // This fault is a finding of its own, which says why the node does not serve.
+        let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
+        let has_stopped_jobs = faults.any(|fault| fault.kind == JOBS_FAULT);
         if let Some(phase) = &node.drain_phase {
             self.add(Alert::DrainedTooLong, format!("out of service ({phase})"));
-        } else if !node.serving {
+        } else if !node.serving && !has_stopped_jobs {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");

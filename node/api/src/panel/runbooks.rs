@@ -1,6 +1,7 @@
 //! The runbooks of `ops/runbooks` that findings lead to. They are in the program, because an operator
 //! needs them when little else works.
 
+use super::health::JOBS_FAULT;
 use crate::dto::panel::Severity;
 
 /// Declares alerts under the names of their runbooks, so that a missing one fails the build.
@@ -44,7 +45,7 @@ macro_rules! alerts {
 alerts! {
     Critical: NoLeader, InsufficientMembers, LedgerDiverged, NodeStopped, TemplateStale,
         WalletBelowLiabilities, ForeignSpend, ReserveExhausted, CertificateExpired, DiskFull,
-        CommandRejected;
+        CommandRejected, JobsStopped;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
@@ -73,6 +74,7 @@ impl Alert {
             "diverged" => Self::LedgerDiverged,
             "distance" => Self::LeaderChangesOften,
             "certificate" => Self::CertificateExpiring,
+            JOBS_FAULT => Self::JobsStopped,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,

@@ -62,14 +62,21 @@ impl PayoutState {
         queue: PayoutQueue,
     ) -> Result<Self, StateError> {
         let last_reserved_at_ms = time_ms(view.last_payout_ms()?);
+        let open = view.open_payouts()?;
+        // The payouts of one round follow each other without the interval.
+        let interval_ms = match view.is_payout_round_unfinished()? {
+            true => Some(0),
+            false => settings.map(|settings| settings.payout_interval_ms),
+        };
         Ok(Self {
             paused_reason: view.payouts_paused()?,
-            open: view.open_payout()?.as_ref().map(PayoutSummary::from),
+            open: open.first().map(PayoutSummary::from),
+            open_payouts: open.iter().map(PayoutSummary::from).collect(),
             queue,
             last_reserved_at_ms,
             next_earliest_at_ms: last_reserved_at_ms
-                .zip(settings)
-                .map(|(last_ms, settings)| last_ms.saturating_add(settings.payout_interval_ms)),
+                .zip(interval_ms)
+                .map(|(last_ms, interval_ms)| last_ms.saturating_add(interval_ms)),
         })
     }
 }

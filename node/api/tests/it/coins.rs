@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::{IntGauge, Registry};
-use raftpool_api::{About, CoinParts, Condition, HealthParts, HealthServer};
+use raftpool_api::{About, CoinParts, Condition, HealthCoinParts, HealthParts, HealthServer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{CoinDefinition, Settings};
 use raftpool_ledger::testing::{SAMPLE_COIN, add_coin, sample_coin, sample_coin_settings};
@@ -222,6 +222,28 @@ async fn a_prefix_adds_no_requests_or_streams_and_opens_no_account_to_other_site
     Ok(())
 }
 
+/// The health listener of a node with both coins.
+async fn health_listener(pool: &TestPool, monero: HealthCoinParts) -> Result<HealthServer> {
+    let xelis = HealthCoinParts {
+        id: CoinId::DEFAULT,
+        live: pool.facts.clone(),
+        registry: pool.registry.clone(),
+    };
+    let parts = HealthParts {
+        cluster: pool.cluster.clone(),
+        coins: vec![xelis, monero],
+    };
+    Ok(HealthServer::start("127.0.0.1:0".parse()?, parts).await?)
+}
+
+fn health_parts(coin: &CoinParts) -> HealthCoinParts {
+    HealthCoinParts {
+        id: coin.id,
+        live: coin.live.clone(),
+        registry: coin.registry.clone(),
+    }
+}
+
 #[tokio::test]
 async fn the_outage_of_one_coin_leaves_the_node_ready_for_the_other() -> Result<()> {
     let facts = Arc::new(TestFacts::default());
@@ -229,37 +251,44 @@ async fn the_outage_of_one_coin_leaves_the_node_ready_for_the_other() -> Result<
         live: facts.clone(),
         ..monero_parts()
     };
+    let monero = health_parts(&parts);
     let pool = TestPool::supporting(parts, |_| {}).await?;
+    let health = health_listener(&pool, monero).await?;
+    let early = format!("http://{}{MONERO}/readyz", health.local_addr());
+    let early = pool.http.get(early).send().await?;
+    assert_eq!(code_of(early).await?, (404, "not_found".into()));
+
     add_monero(&pool)?;
-    let readyz = format!("{MONERO}/readyz?for=stratum");
-    assert_eq!(pool.get(&readyz).await?.status(), 200);
-    *facts.template_fresh.lock().expect("lock") = Condition::new("template_fresh", false, "old");
-    assert_eq!(pool.get(&readyz).await?.status(), 503);
-    assert_eq!(pool.get("/readyz").await?.status(), 200);
+    for expected in [[200, 200], [200, 503], [503, 200]] {
+        for (facts, status) in [&pool.facts, &facts].into_iter().zip(expected) {
+            let condition = Condition::new("template_fresh", status == 200, "set by the test");
+            *facts.template_fresh.lock().expect("lock") = condition;
+        }
+        for address in [pool.server.local_addr(), health.local_addr()] {
+            for (prefix, status) in ["", MONERO].into_iter().zip(expected) {
+                for query in ["", "?for=stratum"] {
+                    let url = format!("http://{address}{prefix}/readyz{query}");
+                    let response = pool.http.get(&url).send().await?;
+                    assert_eq!(response.status().as_u16(), status, "{url}");
+                }
+            }
+        }
+    }
     Ok(())
 }
 
 #[tokio::test]
 async fn both_listeners_label_the_series_of_the_second_coin_and_merge_families() -> Result<()> {
     let parts = monero_parts();
-    let registry = parts.registry.clone();
+    let monero = health_parts(&parts);
     let pool = TestPool::supporting(parts, |_| {}).await?;
     add_monero(&pool)?;
-    let registries = vec![
-        (CoinId::DEFAULT, pool.registry.clone()),
-        (SAMPLE_COIN, registry),
-    ];
-    for ((_, registry), workers) in registries.iter().zip([3, 4]) {
+    for (registry, workers) in [(&pool.registry, 3), (&monero.registry, 4)] {
         let gauge = IntGauge::new("raftpool_stratum_workers", "Workers.")?;
         gauge.set(workers);
         registry.register(Box::new(gauge))?;
     }
-    let parts = HealthParts {
-        cluster: pool.cluster.clone(),
-        live: pool.facts.clone(),
-        registries,
-    };
-    let health = HealthServer::start("127.0.0.1:0".parse()?, parts).await?;
+    let health = health_listener(&pool, monero).await?;
     for address in [pool.server.local_addr(), health.local_addr()] {
         let response = pool.http.get(format!("http://{address}/metrics")).send();
         let text = response.await?.text().await?;

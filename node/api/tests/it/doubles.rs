@@ -35,6 +35,7 @@ pub struct TestFacts {
     pub liveness: Mutex<Condition>,
     pub template_fresh: Mutex<Condition>,
     pub caught_up: Mutex<Condition>,
+    pub payout: Mutex<PayoutFacts>,
 }
 
 impl Default for TestFacts {
@@ -43,6 +44,10 @@ impl Default for TestFacts {
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
+            payout: Mutex::new(PayoutFacts {
+                status: "nothing to pay".into(),
+                alarms: vec![],
+            }),
         }
     }
 }
@@ -332,19 +337,17 @@ impl LiveFacts for TestFacts {
     }
 
     fn conditions(&self) -> Vec<Condition> {
-        let template_fresh = self.template_fresh.lock();
-        vec![
-            template_fresh
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone(),
+        let alarms = self.payout.lock().expect("no panic").alarms.clone();
+        let mut conditions = vec![
+            self.template_fresh.lock().expect("no panic").clone(),
             Condition::new("storage", true, "the log accepts writes"),
             Condition::new("serving", true, "1 listener for miners is open"),
             Condition::new("daemon", true, "1 of 1 daemons is usable"),
-            self.caught_up
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone(),
-        ]
+            self.caught_up.lock().expect("no panic").clone(),
+        ];
+        let hint = |alarm: String| Condition::hint("payouts", false, alarm);
+        conditions.extend(alarms.into_iter().map(hint));
+        conditions
     }
 
     fn node(&self) -> NodeFacts {
@@ -371,10 +374,7 @@ impl LiveFacts for TestFacts {
                 received_at_ms: NOW_MS - 1_500,
             }),
             stability_heights: 24,
-            payout: PayoutFacts {
-                status: "nothing to pay".into(),
-                alarms: vec![],
-            },
+            payout: self.payout.lock().expect("no panic").clone(),
         }
     }
 

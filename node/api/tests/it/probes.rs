@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::ensure;
-use raftpool_api::{Condition, HealthParts, HealthServer};
+use raftpool_api::{Condition, HealthCoinParts, HealthParts, HealthServer};
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -22,8 +22,11 @@ impl Probes {
         pool.set_up()?;
         let parts = HealthParts {
             cluster: pool.cluster.clone(),
-            live: pool.facts.clone(),
-            registries: vec![(CoinId::DEFAULT, pool.registry.clone())],
+            coins: vec![HealthCoinParts {
+                id: CoinId::DEFAULT,
+                live: pool.facts.clone(),
+                registry: pool.registry.clone(),
+            }],
         };
         let server = HealthServer::start("127.0.0.1:0".parse()?, parts).await?;
         Ok(Self { pool, server })

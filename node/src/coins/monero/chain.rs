@@ -9,7 +9,7 @@ use raftpool_api::{Condition, TemplateFacts};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::daemon_set::Health;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, TARGET_BLOCK_TIME};
-use raftpool_monero_mining::{Feed, MoneroParts};
+use raftpool_monero_mining::{Condition as Jobs, Feed, MoneroParts};
 use raftpool_monero_payout::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
 use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
 use raftpool_proto::node::node_request::Request;
@@ -205,6 +205,16 @@ impl Chain for MoneroChain {
         let mut conditions = vec![Condition::new("jobs", jobs.is_mining(), jobs.to_string())];
         conditions.extend(hasher.upgrade().map(|it| hasher_condition(&it.status())));
         conditions
+    }
+
+    fn jobs_fault(&self) -> Option<String> {
+        let jobs = self.mining.lock().as_ref()?.feed.condition();
+        match jobs {
+            Jobs::Starting | Jobs::Mining => None,
+            Jobs::NoDaemon(_) | Jobs::Unsupported(_) | Jobs::HasherUnavailable => {
+                Some(format!("stopped serving jobs: {jobs}"))
+            }
+        }
     }
 
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {

@@ -91,11 +91,8 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
                 (_, 0) => "approval by two operators",
                 _ => "a second operator's approval",
             };
-            let (approve, reject) = (
-                coin.command("payout approve"),
-                coin.command("payout reject"),
-            );
-            lines.push(("  needs", format!("{whose}: {approve} or {reject}")));
+            let commands = coin.approve_or_reject(id, status.open_payouts.len());
+            lines.push(("  needs", format!("{whose}: {commands}")));
         }
         lines.extend(describe_progress(open, approvals, now_ms, coin));
         let nonce = status.nonce.as_ref().filter(|nonce| nonce.payout_id == id);
@@ -287,7 +284,7 @@ mod tests {
             "open      payout 3, signed, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
              \x20 signed  {hash}, fee 0.000000000800 XMR\n\
              open      payout 4, reserved, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
-             \x20 needs   approval by two operators: `raftpool payout approve --coin monero` or "
+             \x20 needs   approval by two operators: `raftpool payout approve CONFIG 4 --coin monero` or "
         );
         assert!(text.contains(&expected), "{text}");
     }

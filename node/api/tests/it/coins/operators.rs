@@ -7,7 +7,7 @@ use raftpool_ledger::testing::SAMPLE_COIN;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::add_monero;
+use super::{add_monero, two_coins};
 use crate::panel::scene::{Scene, code, column};
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, TestPool};
@@ -39,6 +39,20 @@ fn reserve_monero(pool: &TestPool, id: u8, address: &str) -> Result<()> {
     });
     pool.in_coin(SAMPLE_COIN, || pool.propose(reserve))
         .map(drop)
+}
+
+#[tokio::test]
+async fn the_public_summary_lists_every_open_payout() -> Result<()> {
+    let pool = two_coins().await?;
+    reserve_monero(&pool, 1, BOB)?;
+    reserve_monero(&pool, 2, ALICE)?;
+    let monero = pool.json("/api/v1/coins/monero/pool").await?;
+    assert_eq!(column(&monero["payouts"]["open_payouts"], "id"), [1, 2]);
+    assert_eq!(monero["payouts"]["open"]["id"], 1);
+    let xelis = pool.json("/api/v1/pool").await?;
+    assert_eq!(column(&xelis["payouts"]["open_payouts"], "id"), [2]);
+    assert_eq!(xelis["payouts"]["open"]["id"], 2);
+    Ok(())
 }
 
 /// P3: a request that could mean several payouts cancels none of them.

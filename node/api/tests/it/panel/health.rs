@@ -5,7 +5,9 @@ use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::panel::{Fault, Gauges, Severity, Vitals};
-use raftpool_api::panel::{findings, judge};
+use raftpool_api::panel::{JOBS_FAULT, findings, judge, judge_coins};
+use raftpool_ledger::coin::Coin;
+use raftpool_ledger::testing::SAMPLE_COIN;
 use serde_json::json;
 
 use super::scene::{Scene, column};
@@ -131,6 +133,33 @@ async fn an_alarm_has_the_runbook_and_severity_that_the_rules_of_prometheus_give
         }
     }
     assert!(tried >= 14, "{tried}");
+}
+
+#[tokio::test]
+async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
+    let mut stopped = cluster(with_fault(JOBS_FAULT)).await;
+    stopped.nodes[2].serving = false;
+    judge(&mut stopped, None, NOW_MS);
+    let mut other = Coin {
+        name: "monero".into(),
+        display_name: "Monero".into(),
+        ..Coin::default()
+    };
+    other.params.id = SAMPLE_COIN;
+    let coins = vec![
+        (Coin::default(), Vec::new()),
+        (other, stopped.findings.clone()),
+    ];
+    let mut status = cluster(Vitals::default()).await;
+    judge_coins(&mut status, coins);
+    let [found] = status.findings.as_slice() else {
+        panic!("{:?}", status.findings);
+    };
+    assert_eq!(found.runbook.as_deref(), Some("JobsStopped"));
+    assert_eq!(found.severity, Severity::Critical);
+    assert_eq!(found.summary, "Monero: look");
+    assert_eq!(found.node_id, Some(3));
+    assert_eq!(Nodes::from(stopped).health, Health::Degraded);
 }
 
 #[tokio::test]
