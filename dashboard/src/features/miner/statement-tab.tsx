@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { statementQuery } from "@/api/queries";
 import type { StatementLine } from "@/api/types";
 import { formatAmount, parseAtomic } from "@/lib/amount";
+import { poolNow } from "@/lib/clock";
 import { coin } from "@/lib/coin";
 import { miner } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
@@ -18,6 +19,7 @@ import { When } from "@/ui/when";
 export function StatementTab({ address }: { address: string }) {
   const query = useInfiniteQuery(statementQuery(address));
   const { columns } = miner.statement;
+  const thisYear = new Date(poolNow()).getUTCFullYear();
   return (
     <Loaded query={query} skeleton={<RowsSkeleton rows={4} />}>
       {({ pages }) => {
@@ -64,6 +66,11 @@ export function StatementTab({ address }: { address: string }) {
             <CsvLink path={`/api/v1/miners/${address}/statement.csv`}>
               {miner.csv.statement}
             </CsvLink>
+            {[thisYear, thisYear - 1].map((year) => (
+              <CsvLink key={year} path={`/api/v1/miners/${address}/yearly.csv?year=${year}`}>
+                {miner.csv.yearly(year)}
+              </CsvLink>
+            ))}
           </>
         );
       }}

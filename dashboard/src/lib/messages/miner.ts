@@ -17,6 +17,7 @@ export const miner = {
     rewards: "Export rewards (CSV)",
     payouts: "Export payouts (CSV)",
     statement: "Export statement (CSV)",
+    yearly: (year: number) => `Yearly statement for ${year} (CSV)`,
   },
   onHold:
     "The pool operator has put payouts to this address on hold. It continues to earn rewards.",

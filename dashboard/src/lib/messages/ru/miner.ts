@@ -18,6 +18,7 @@ export const miner = {
     rewards: "Экспорт наград (CSV)",
     payouts: "Экспорт выплат (CSV)",
     statement: "Экспорт выписки (CSV)",
+    yearly: (year: number) => `Выписка за ${year} год (CSV)`,
   },
   onHold: "Оператор пула приостановил выплаты на этот адрес. Награды продолжают начисляться.",
   cards: {

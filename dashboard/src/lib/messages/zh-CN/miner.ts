@@ -18,6 +18,7 @@ export const miner = {
     rewards: "导出收益（CSV）",
     payouts: "导出支付记录（CSV）",
     statement: "导出账单（CSV）",
+    yearly: (year: number) => `${year} 年度账单（CSV）`,
   },
   onHold: "矿池运营方已暂停向此地址支付，收益仍照常累计。",
   cards: {
