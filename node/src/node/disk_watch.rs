@@ -3,7 +3,8 @@
 //! It is a task of its own because a backup directory on a network mount can block indefinitely.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use prometheus::{IntGauge, Registry};
@@ -49,19 +50,19 @@ impl DiskWatch {
         loop {
             let watch = self.clone();
             // A panic has been printed, and the next sample is independent of it.
-            let _ = tokio::task::spawn_blocking(move || watch.sample(now_ms())).await;
+            let _ = tokio::task::spawn_blocking(move || watch.sample(now_ms(), Space::of)).await;
             tokio::time::sleep(INTERVAL).await;
         }
     }
 
-    fn sample(&self, now_ms: u64) {
+    fn sample(&self, now_ms: u64, space_of: impl Fn(&Path) -> io::Result<Space>) {
         let bytes = std::fs::read(&self.file).unwrap_or_default();
         let before: BTreeMap<String, Usage> = serde_json::from_slice(&bytes).unwrap_or_default();
         let mut after = BTreeMap::new();
         for (directory, gauge) in &self.volumes {
             let key = directory.display().to_string();
             let mut usage = before.get(&key).cloned().unwrap_or_default();
-            let full_in_ms = Space::of(directory).ok().and_then(|space| {
+            let full_in_ms = space_of(directory).ok().and_then(|space| {
                 usage.observe(now_ms, space.size_bytes.saturating_sub(space.free_bytes));
                 usage.full_in_ms(space.free_bytes)
             });
@@ -81,25 +82,58 @@ impl DiskWatch {
 mod tests {
     use super::*;
 
+    const DAY_MS: u64 = 86_400_000;
+
+    fn watch(directory: &Path) -> (DiskWatch, IntGauge) {
+        let gauge = IntGauge::new("until_full_seconds", "help").unwrap();
+        let watch = DiskWatch {
+            file: directory.join(FILE_NAME),
+            volumes: vec![(directory.to_owned(), gauge.clone())],
+        };
+        (watch, gauge)
+    }
+
+    #[test]
+    fn the_alert_clears_after_each_fix_of_its_runbook() {
+        const PERIOD_MS: u64 = DAY_MS / 4;
+        let directory = tempfile::tempdir().unwrap();
+        let (watch, gauge) = watch(directory.path());
+        let is_firing = |period: u64, used_gib: u64, size_gib: u64| {
+            let space = Space {
+                free_bytes: (size_gib - used_gib) << 30,
+                size_bytes: size_gib << 30,
+            };
+            watch.sample(period * PERIOD_MS, |_| Ok(space));
+            // The condition of DiskFillingUp.
+            (1..14 * 86_400).contains(&gauge.get())
+        };
+        // The disk gains 1 GiB in each period, so 56 GiB last for 14 days.
+        assert!((0..=64).all(|period| !is_firing(period, period, 120)));
+        assert!(is_firing(65, 65, 120));
+        let history = std::fs::read(&watch.file).unwrap();
+        assert!(!is_firing(65, 65, 200), "the disk was enlarged");
+        assert!(is_firing(65, 65, 120));
+        assert!(!is_firing(65, 20, 120), "files were deleted");
+
+        std::fs::write(&watch.file, history).unwrap();
+        let cleared = (66..=65 + 12 * 4).find(|period| !is_firing(*period, 65, 66));
+        assert!(cleared.is_some(), "the growth stopped 12 days ago");
+    }
+
     #[test]
     fn the_history_of_an_earlier_process_yields_a_forecast_at_once() {
         let directory = tempfile::tempdir().unwrap();
-        let gauge = IntGauge::new("until_full_seconds", "help").unwrap();
-        let watch = DiskWatch {
-            file: directory.path().join(FILE_NAME),
-            volumes: vec![(directory.path().to_owned(), gauge.clone())],
-        };
-        let day_ms = 86_400_000;
+        let (watch, gauge) = watch(directory.path());
         std::fs::write(&watch.file, "damaged").unwrap();
-        watch.sample(0);
+        watch.sample(0, Space::of);
         assert_eq!(gauge.get(), 0);
 
         let bytes = std::fs::read(&watch.file).unwrap();
         let mut saved: BTreeMap<String, Usage> = serde_json::from_slice(&bytes).unwrap();
         let usage = saved.values_mut().next().unwrap();
-        (0..10).for_each(|day| usage.observe(day * day_ms, day << 50));
+        (0..10).for_each(|day| usage.observe(day * DAY_MS, day << 50));
         std::fs::write(&watch.file, serde_json::to_vec(&saved).unwrap()).unwrap();
-        watch.sample(10 * day_ms);
+        watch.sample(10 * DAY_MS, Space::of);
         assert!((1..86_400).contains(&gauge.get()), "{}", gauge.get());
     }
 }
