@@ -1,7 +1,8 @@
 //! What a node's age costs: the real store after one and after ten retention periods. Prints numbers.
 //!
 //! `RAFTPOOL_BENCH_MINERS` (1,000) and `RAFTPOOL_BENCH_BLOCKS` (4 per day) set the scale; 20 and 1 suit
-//! an unoptimised build. Both points are 100 days after the end of a month, so they hold equal detail.
+//! an unoptimised build. Both points are a day before a month is archived, so they hold 131 and 130 days
+//! of detail, which is the most that a ledger has.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::sample_settings;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster};
+use raftpool_ledger::{Checkpoint, Clock, Cluster};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::{Attachment, BackupRequest, Identity, OnFatal, Store, StoreOptions};
@@ -28,6 +29,8 @@ const RETENTION_DAYS: u32 = 100;
 /// One month and thirty months, each followed by the retention period.
 const DAYS: [u64; 2] = [131, 1_012];
 const SAMPLES: usize = 5;
+/// How often each sample of a verification is repeated.
+const REPEATS: usize = 5;
 const PAGES: u32 = 200;
 const PROJECTED_MINERS: f64 = 10_000.0;
 const PROJECTED_DAYS: f64 = 1_096.0;
@@ -50,10 +53,11 @@ async fn main() -> Result<()> {
         DAYS[0], DAYS[1]
     );
     let row = |name: &str, unit: &str, young: f64, old: f64| {
-        println!(
-            "| {name} | {young:.2} {unit} | {old:.2} {unit} | {:.2} |",
-            old / young
-        );
+        let ratio = match young > 0.0 {
+            true => format!("{:.2}", old / young),
+            false => "n/a".into(),
+        };
+        println!("| {name} | {young:.2} {unit} | {old:.2} {unit} | {ratio} |");
     };
     let megabytes = |bytes: u64| bytes as f64 / 1e6;
     let (state, old_state) = (megabytes(young.state_bytes), megabytes(old.state_bytes));
@@ -138,6 +142,7 @@ async fn daily_costs(
     root: &Path,
     files: PathBuf,
 ) -> Result<Vec<(&'static str, Duration)>> {
+    let archive = ArchiveDirectory::new(&files);
     let mut request = BackupRequest {
         directory: root.join("backups"),
         made_at_ms: 0,
@@ -155,12 +160,7 @@ async fn daily_costs(
         let started = Instant::now();
         node.back_up(request.clone()).await?;
         backups.push(started.elapsed());
-        let started = Instant::now();
-        let writer = &history.writer;
-        let verified = writer.view(|view| view.verify_from(checkpoint.as_ref(), &mut |_, _| {}))?;
-        verifications.push(started.elapsed());
-        ensure!(verified.violations.is_empty(), "{:?}", verified.violations);
-        checkpoint = verified.checkpoint;
+        verifications.push(verification(history, &archive, &mut checkpoint)?);
         history.pass(1).await?;
     }
     Ok(vec![
@@ -170,24 +170,49 @@ async fn daily_costs(
     ])
 }
 
+/// What `raftpool ledger verify` does: returns the median time from a checkpoint, and advances it.
+fn verification(
+    history: &History,
+    archive: &ArchiveDirectory,
+    checkpoint: &mut Option<Checkpoint>,
+) -> Result<Duration> {
+    let (start, mut times) = (checkpoint.take(), Vec::new());
+    for _ in 0..REPEATS {
+        let started = Instant::now();
+        let (verified, segments) = history.writer.view(|view| {
+            let verified = view.verify_from(start.as_ref(), &mut |_, _| {})?;
+            Ok((verified, view.segments()?))
+        })?;
+        for file in segments.iter().flat_map(|segment| &segment.files) {
+            archive.probe(file)?;
+        }
+        times.push(started.elapsed());
+        ensure!(verified.violations.is_empty(), "{:?}", verified.violations);
+        *checkpoint = verified.checkpoint;
+    }
+    Ok(median(times))
+}
+
 fn miner_page(
     node: &Arc<RaftNode>,
     directory: Arc<ArchiveDirectory>,
     miners: u64,
 ) -> Result<Duration> {
     let cluster = ArchivedCluster::of(node.clone(), directory);
-    let started = Instant::now();
+    let mut times = Vec::new();
     for page in 0..PAGES {
         let miner = address(u64::from(page) * 7 % miners);
+        let started = Instant::now();
         let rows = read(&*cluster, |state| {
             let view = LedgerView::new(state);
             view.miner(&miner)?;
             view.miner_payouts(&miner, None, 50)?;
             Ok(view.statement(&miner, None, 50)?.len() + view.credits(&miner, None, 50)?.len())
         })?;
+        times.push(started.elapsed());
         ensure!(rows == 100, "{rows} rows");
     }
-    Ok(started.elapsed() / PAGES)
+    Ok(median(times))
 }
 
 /// Builds a snapshot and installs it in an empty store; returns the time and the snapshot's size.

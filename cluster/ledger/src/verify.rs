@@ -14,8 +14,8 @@ use crate::{
     network, notices, payouts, sales, series, strays, terms, tokens, users, version, window,
 };
 
-/// The sums of the journals that a verification found correct, so that the next one reads only newer
-/// entries. Damage to older entries is found only without it.
+/// The sums of what a verification found correct, so that the next one does not read it again: the journal,
+/// and the blocks, payouts and summaries of pruned months. Damage to these is found only without it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Checkpoint(row::Checkpoint);
 
@@ -51,7 +51,7 @@ pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     Ok(verify_from(state, None, &mut |_, _| ())?.violations)
 }
 
-/// The same, without the journal entries that a checkpoint covers. `progress` receives how much of a coin's
+/// The same, without the records that a checkpoint covers. `progress` receives how much of a coin's
 /// journal is done, and the total.
 ///
 /// A checkpoint can be of another ledger, or of this one before a restore, so violations are reported only
@@ -68,12 +68,16 @@ pub fn verify_from(
     for coin in LedgerView::new(state).coins()? {
         let id = coin.params.id;
         let state = CoinState::new(state, id);
-        let start = checkpoint.and_then(|it| it.0.coins.get(&id.number()));
+        let start = Start {
+            journal: checkpoint.and_then(|it| it.0.coins.get(&id.number())),
+            archived: checkpoint.and_then(|it| it.0.archived.get(&id.number())),
+        };
         let mut found = verify_coin(&state, &coin.params, start, progress)?;
-        if start.is_some() && !found.violations.is_empty() {
-            found = verify_coin(&state, &coin.params, None, progress)?;
+        if checkpoint.is_some() && !found.violations.is_empty() {
+            found = verify_coin(&state, &coin.params, Start::default(), progress)?;
         }
         next.coins.insert(id.number(), found.sums);
+        next.archived.insert(id.number(), found.archived);
         entries_read += found.entries_read;
         for mut violation in found.violations {
             if !id.is_default() {
@@ -95,16 +99,24 @@ pub fn verify_from(
     })
 }
 
+/// One coin's part of a checkpoint.
+#[derive(Clone, Copy, Default)]
+struct Start<'a> {
+    journal: Option<&'a row::JournalSums>,
+    archived: Option<&'a row::ArchivedSums>,
+}
+
 struct VerifiedCoin {
     violations: Vec<Violation>,
     sums: row::JournalSums,
+    archived: row::ArchivedSums,
     entries_read: u64,
 }
 
 fn verify_coin(
     state: &dyn StateRead,
     coin: &CoinParams,
-    checkpoint: Option<&row::JournalSums>,
+    start: Start<'_>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<VerifiedCoin, StateError> {
     let mut scan = Scan {
@@ -116,23 +128,41 @@ fn verify_coin(
     if let Some((id, detail)) = unbalanced(&accounts, coin) {
         scan.report(id, detail);
     }
+    let pruned = archive::verify::newest_pruned(&scan)?;
+    let range = pruned.range.unwrap_or_default();
+    let mut archived = match start.archived {
+        // After a restore, the same number can belong to another segment, or to an unpruned one.
+        Some(it)
+            if it.segment <= range.number
+                && scan.load(key::segment(it.segment))?.hash == it.segment_hash =>
+        {
+            it.clone()
+        }
+        _ => row::ArchivedSums::default(),
+    };
     miners::verify::check(&mut scan, &accounts, &totals)?;
     series::verify::check(&mut scan, &totals)?;
     window::verify::check(&mut scan)?;
-    blocks::verify::check(&mut scan, &accounts, &totals)?;
-    payouts::verify::check(&mut scan, &accounts, &totals)?;
+    let known = archived.blocks.get_or_insert_default();
+    let unassigned = blocks::verify::check(&mut scan, &accounts, &totals, known, range.end_block)?;
+    let known = archived.payouts.get_or_insert_default();
+    payouts::verify::check(&mut scan, &accounts, &totals, known, range.end_payout)?;
     sales::verify::check(&mut scan, &accounts)?;
     terms::verify::check(&mut scan)?;
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;
-    let (sums, entries_read) = journal::verify::check(&mut scan, &accounts, checkpoint, progress)?;
-    incentives::verify::check(&mut scan, &accounts)?;
+    let (sums, entries_read) =
+        journal::verify::check(&mut scan, &accounts, start.journal, progress)?;
+    let known = archived.incentives.get_or_insert_default();
+    incentives::verify::check(&mut scan, &accounts, unassigned, known, range.end_day)?;
     network::verify::check(&mut scan)?;
     strays::verify::check(&mut scan)?;
-    archive::verify::check(&mut scan)?;
+    archive::verify::check(&mut scan, archived.segment)?;
+    (archived.segment, archived.segment_hash) = (range.number, pruned.hash);
     Ok(VerifiedCoin {
         violations: scan.violations,
         sums,
+        archived,
         entries_read,
     })
 }

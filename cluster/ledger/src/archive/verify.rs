@@ -1,19 +1,35 @@
 //! The chain of segments, and the summaries of payouts. Each subject adds up its own summaries.
 
-use raftpool_proto::ledger::PrunePhase;
+use raftpool_proto::ledger::{self as row, PrunePhase};
 
 use super::segments::chained;
-use super::view::Stage;
+use super::view::{Segment, Stage};
+use crate::StateError;
 use crate::command::{SealSegment, SegmentRange};
+use crate::key::{self, Range};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
-use crate::{StateError, key};
 
-pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
+/// The newest segment that is completely pruned; all zero without one.
+pub(crate) fn newest_pruned(scan: &Scan<'_>) -> Result<row::Segment, StateError> {
     let head = scan.load(key::archive_head())?;
-    let (mut number, mut hash) = (0, Vec::new());
-    let mut boundary = (SegmentRange::default(), false);
-    for segment in LedgerView::new(scan.state).segments()? {
+    let unfinished = u64::from(head.phase() != PrunePhase::Done);
+    let number = head.boundary.unwrap_or_default().number;
+    scan.load(key::segment(number.saturating_sub(unfinished)))
+}
+
+/// Checks the segments after the pruned segment `known`, or all if that is 0.
+pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
+    let head = scan.load(key::archive_head())?;
+    let start = match known {
+        0 => row::Segment::default(),
+        _ => scan.load(key::segment(known))?,
+    };
+    let verified = start.range.unwrap_or_default();
+    let (mut number, mut hash) = (known, start.hash);
+    let mut boundary = (verified, false);
+    let (view, later) = (LedgerView::new(scan.state), key::segments_after(known));
+    for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::of(it)))? {
         let range = segment.range;
         let content = SealSegment {
             range: Some(range),
@@ -34,19 +50,34 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let is_pruning = head.phase() != PrunePhase::Done;
     let kept = (head.boundary.unwrap_or_default(), is_pruning);
     scan.check_equal("L10", || "archive boundary".into(), kept, boundary);
-    check_payees(scan, kept.0.end_payout)
+    check_payees(scan, &verified, &kept.0)
 }
 
-fn check_payees(scan: &mut Scan<'_>, end_payout: u64) -> Result<(), StateError> {
+fn check_payees(
+    scan: &mut Scan<'_>,
+    verified: &SegmentRange,
+    boundary: &SegmentRange,
+) -> Result<(), StateError> {
     let (mut pruned, mut listed) = (0, 0);
-    scan.each(key::payouts_between(0, end_payout), |_, payout| {
+    let payouts = key::payouts_between(verified.end_payout, boundary.end_payout);
+    scan.each(payouts, |_, payout| {
         pruned += payout.pruned.unwrap_or_default().payees;
         Ok(())
     })?;
-    scan.each(key::miner_summaries(), |_, summary| {
-        listed += summary.payout_ids.len() as u64;
-        Ok(())
-    })?;
+    let mut add = |summaries: Range<row::MinerSummary>| {
+        scan.each(summaries, |_, summary| {
+            listed += summary.payout_ids.len() as u64;
+            Ok(())
+        })
+    };
+    if verified.number == 0 {
+        add(key::miner_summaries())?;
+    } else if verified.number < boundary.number {
+        for number in scan.keys(key::miner_numbers())? {
+            let miner = key::number_after_kind(&number).unwrap_or_default();
+            add(key::summaries_after(miner, verified.number))?;
+        }
+    }
     scan.check_equal("L10", || "pruned payees".into(), pruned, listed);
     Ok(())
 }

@@ -20,11 +20,34 @@ struct Sums {
     income: i128,
     expected: i128,
     undistributed: i128,
+    unassigned_fee: i128,
     waiting: BTreeSet<Vec<u8>>,
     misshared: Vec<u64>,
 }
 
 impl Sums {
+    fn resumed(known: &row::BlockSums) -> Self {
+        Self {
+            blocks: known.last_number,
+            settled: known.settled,
+            orphaned: known.orphaned,
+            income: known.income_atomic.into(),
+            unassigned_fee: known.unassigned_fee_atomic.into(),
+            ..Self::default()
+        }
+    }
+
+    /// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+    fn checkpoint(&self) -> row::BlockSums {
+        row::BlockSums {
+            last_number: self.blocks,
+            settled: self.settled,
+            orphaned: self.orphaned,
+            income_atomic: self.income.try_into().unwrap_or(0),
+            unassigned_fee_atomic: self.unassigned_fee.try_into().unwrap_or(0),
+        }
+    }
+
     fn add(&mut self, block: &row::Block) {
         self.blocks += 1;
         match &block.end {
@@ -33,6 +56,7 @@ impl Sums {
             Some(End::Settled(settled)) => {
                 self.settled += 1;
                 self.income += i128::from(settled.amount_atomic);
+                self.unassigned_fee += i128::from(settled.unassigned_fee_atomic);
                 let given = [
                     settled.fee_atomic,
                     settled.reserve_atomic,
@@ -72,15 +96,22 @@ impl Sums {
     }
 }
 
+/// Checks the blocks after those of `known`, and extends it with those below `end_number`. Returns the
+/// incentive funds that blocks have not assigned to miners yet.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
     totals: &row::Totals,
-) -> Result<(), StateError> {
-    let mut sums = Sums::default();
+    known: &mut row::BlockSums,
+    end_number: u64,
+) -> Result<i128, StateError> {
+    let mut sums = Sums::resumed(known);
     let mut blocks = Vec::new();
-    scan.each(key::blocks_below(None), |_, block| {
+    scan.each(key::blocks_after(known.last_number), |_, block| {
         sums.add(&block);
+        if block.number < end_number && block.number == known.last_number + 1 && is_done(&block) {
+            *known = sums.checkpoint();
+        }
         blocks.push(block);
         Ok(())
     })?;
@@ -112,7 +143,7 @@ pub(crate) fn check(
     let index = scan.keys(key::blocks_undistributed())?;
     let what = || "blocks being distributed".into();
     scan.check_equal("L10", what, index, sums.waiting);
-    Ok(())
+    Ok(sums.unassigned_fee)
 }
 
 fn check_weights(scan: &mut Scan<'_>, block: &row::Block, newest: u64) -> Result<(), StateError> {

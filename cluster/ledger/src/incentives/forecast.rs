@@ -125,7 +125,7 @@ impl Forecast {
         while seen < MINERS_PER_STEP && self.last_miner < miners {
             self.last_miner += 1;
             if !self.counted.contains(&self.last_miner) {
-                let party = view.party(&view.address_of(self.last_miner)?, history)?;
+                let party = view.whole_party(&view.address_of(self.last_miner)?, history)?;
                 seen += party.len();
                 self.count_party(view, &in_force, &party)?;
             }

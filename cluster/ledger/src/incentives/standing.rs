@@ -13,7 +13,7 @@ use crate::key;
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result};
 use crate::series::step::{Owner, Step};
-use crate::series::view::SeriesQuery;
+use crate::series::view::{SeriesQuery, Span};
 use crate::users::addresses::{addresses_in, follows_in};
 
 /// Days over which the hashrate of a tier is averaged.
@@ -66,6 +66,11 @@ pub(super) fn mark(rules: &BonusRules, pool_work: u128) -> u128 {
 pub(super) struct Days(BTreeMap<u64, u128>);
 
 impl Days {
+    fn of_spans(spans: Vec<Span>) -> Self {
+        let days = spans.into_iter().map(|it| (day_of(it.start_ms), it.work));
+        Self(days.filter(|(_, work)| *work > 0).collect())
+    }
+
     pub(super) fn of<'m>(members: impl IntoIterator<Item = &'m Member>) -> Self {
         let mut days = BTreeMap::new();
         for (day, work) in members.into_iter().flat_map(|member| &member.days.0) {
@@ -134,40 +139,50 @@ impl LedgerView<'_> {
         Ok(owned.map(|each| each.miner.clone()).collect())
     }
 
-    /// The same with their work in a period.
+    /// The same with their work in a period that is not archived, as commands need it.
     pub(super) fn party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
+        self.members(address, |owner, running| {
+            self.series(owner, running, daily(period))
+        })
+    }
+
+    /// The same for a period that can begin in the archive.
+    pub(super) fn whole_party(&self, address: &str, period: Period) -> Result<Vec<Member>> {
+        self.members(address, |owner, running| {
+            self.whole_series(owner, running, daily(period))
+        })
+    }
+
+    pub(super) fn pool_work(&self, period: Period) -> Result<u128> {
+        let totals = self.load(key::totals())?.unwrap_or_default();
+        let spans = self.series(Owner::Pool, totals.running, daily(period))?;
+        Ok(Days::of_spans(spans).work(period))
+    }
+
+    fn members(
+        &self,
+        address: &str,
+        spans_of: impl Fn(Owner<'_>, Option<row::RunningSpan>) -> Result<Vec<Span>>,
+    ) -> Result<Vec<Member>> {
         let mut members = Vec::new();
         for address in self.party_addresses(address)? {
             if let Some(miner) = self.load(key::miner(&address))? {
-                let days = self.days(Owner::Miner(miner.number), miner.running.clone(), period)?;
+                let spans = spans_of(Owner::Miner(miner.number), miner.running.clone())?;
                 members.push(Member {
                     address,
                     miner,
-                    days,
+                    days: Days::of_spans(spans),
                 });
             }
         }
         Ok(members)
     }
+}
 
-    pub(super) fn pool_work(&self, period: Period) -> Result<u128> {
-        let totals = self.load(key::totals())?.unwrap_or_default();
-        Ok(self.days(Owner::Pool, totals.running, period)?.work(period))
-    }
-
-    fn days(
-        &self,
-        owner: Owner<'_>,
-        running: Option<row::RunningSpan>,
-        period: Period,
-    ) -> Result<Days> {
-        let query = SeriesQuery {
-            step: Step::Day,
-            since_ms: start_ms(period.first_day),
-            before_ms: start_ms(period.last_day + 1),
-        };
-        let spans = self.series(owner, running, query)?.into_iter();
-        let days = spans.map(|span| (day_of(span.start_ms), span.work));
-        Ok(Days(days.filter(|(_, work)| *work > 0).collect()))
+fn daily(period: Period) -> SeriesQuery {
+    SeriesQuery {
+        step: Step::Day,
+        since_ms: start_ms(period.first_day),
+        before_ms: start_ms(period.last_day + 1),
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raftpool_proto::ledger::block::End;
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::fees::open_fees;
@@ -27,7 +26,14 @@ impl Paid {
     }
 }
 
-pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
+/// Checks the days after those of `known`, and extends it with those before `end_day`.
+pub(crate) fn check(
+    scan: &mut Scan<'_>,
+    accounts: &row::Accounts,
+    unassigned_fee_atomic: i128,
+    known: &mut row::IncentiveSums,
+    mut end_day: u64,
+) -> Result<(), StateError> {
     let mut due = 0;
     scan.each(key::commissions_due(), |_, commission| {
         due += i128::from(commission.amount_atomic);
@@ -38,19 +44,26 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
         "L13",
         || "funds set aside for incentives".into(),
         kept,
-        found + due,
+        found + unassigned_fee_atomic + due,
     );
 
     let (mut booked, mut paid) = (Paid::default(), Paid::default());
+    // The summary of a day is complete only once all of its entries are pruned.
+    if let Some(running) = scan.load(key::credit_head())?.bonus {
+        end_day = end_day.min(running.last_day);
+    }
     scan.each(key::journal_entries_from(0), |_, entry| {
         let amount = entry.amounts.get(&Account::Mature.into());
         if let Some(amount) = amount.filter(|_| entry.day > 0) {
             booked.add(entry.day, entry.kind(), *amount);
+            end_day = end_day.min(entry.day);
         }
         Ok(())
     })?;
-    let mut pruned_due = 0_i128;
-    scan.each(key::credit_summaries(), |key, summary| {
+    let after_day = known.last_day;
+    known.last_day = after_day.max(end_day.saturating_sub(1));
+    let mut pruned_due = i128::from(known.commissions_due_atomic);
+    scan.each(key::credit_summaries_after(after_day), |key, summary| {
         let day = key::number_after_kind(key).unwrap_or_default();
         for (kind, amount) in summary.entries_atomic {
             booked.add(day, EntryKind::try_from(kind).unwrap_or_default(), amount);
@@ -59,12 +72,15 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
         paid.add(day, EntryKind::CommissionsPaid, summary.commissions_atomic);
         pruned_due += i128::from(summary.to_referrers_atomic);
         pruned_due -= i128::from(summary.commissions_atomic);
+        if day <= known.last_day {
+            known.commissions_due_atomic = pruned_due.try_into().unwrap_or(0);
+        }
         Ok(())
     })?;
     check_credits(scan, due - pruned_due, &mut paid)?;
-    check_bonuses(scan, &mut paid)?;
+    check_bonuses(scan, after_day, &mut paid)?;
     scan.check_equal("L14", || "credits by day".into(), booked, paid);
-    check_referrers(scan)
+    check_referrers(scan, after_day, known)
 }
 
 fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
@@ -73,12 +89,6 @@ fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
     scan.each(key::miners_after(None), |_, miner| {
         let amounts = open_fees(&miner).flat_map(|fees| fees.set_aside_atomic.values());
         sum += amounts.copied().map(i128::from).sum::<i128>();
-        Ok(())
-    })?;
-    scan.each(key::blocks_below(None), |_, block| {
-        if let Some(End::Settled(settled)) = block.end {
-            sum += i128::from(settled.unassigned_fee_atomic);
-        }
         Ok(())
     })?;
     Ok(sum)
@@ -102,9 +112,9 @@ fn check_credits(scan: &mut Scan<'_>, due: i128, paid: &mut Paid) -> Result<(), 
     Ok(())
 }
 
-fn check_bonuses(scan: &mut Scan<'_>, paid: &mut Paid) -> Result<(), StateError> {
+fn check_bonuses(scan: &mut Scan<'_>, after_day: u64, paid: &mut Paid) -> Result<(), StateError> {
     let mut bonuses = Vec::from_iter(scan.load(key::credit_head())?.bonus);
-    scan.each(key::bonuses_below(None), |_, bonus| {
+    scan.each(key::bonuses_after(after_day), |_, bonus| {
         bonuses.push(bonus);
         Ok(())
     })?;
@@ -126,20 +136,32 @@ fn check_bonuses(scan: &mut Scan<'_>, paid: &mut Paid) -> Result<(), StateError>
         scan.check_equal("L14", what, kept, (addresses, work, amount));
         parts += addresses;
     }
-    let found = count(scan.state, key::bonus_parts())?;
+    let found = count(scan.state, key::parts_of_bonuses_after(after_day))?;
     scan.check_equal("L10", || "bonus allocations".into(), parts, found);
     Ok(())
 }
 
-fn check_referrers(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let mut wrong = Vec::new();
+fn check_referrers(
+    scan: &mut Scan<'_>,
+    after_day: u64,
+    known: &mut row::IncentiveSums,
+) -> Result<(), StateError> {
+    let (mut wrong, before) = (Vec::new(), std::mem::take(&mut known.earned_atomic));
     scan.each(key::referrers(), |key, referrer| {
         let user_id = key::number_after_kind(key).unwrap_or_default();
-        let mut earned = 0;
-        scan.each(key::commissions_below(user_id, None), |_, commission| {
-            earned += u128::from(commission.amount_atomic);
-            Ok(())
-        })?;
+        let mut archived = before.get(&user_id).copied().unwrap_or(0);
+        let mut earned = u128::from(archived);
+        scan.each(
+            key::commissions_after(user_id, after_day),
+            |key, commission| {
+                earned += u128::from(commission.amount_atomic);
+                if key::number_at_end(key).is_some_and(|day| day <= known.last_day) {
+                    archived = archived.saturating_add(commission.amount_atomic);
+                }
+                Ok(())
+            },
+        )?;
+        known.earned_atomic.insert(user_id, archived);
         wrong.extend((earned != u128::from(referrer.earned_atomic)).then_some(user_id));
         Ok(())
     })?;

@@ -1,4 +1,5 @@
-//! Ranges of the keys of the archive, and of what it takes over. Each excludes its end.
+//! Ranges of the keys of the archive, and of what it takes over. Each excludes its end, and one that
+//! begins after 0 is complete.
 
 use raftpool_proto::ledger as row;
 
@@ -17,8 +18,39 @@ pub(crate) fn summaries_of(miner: u64) -> Range<row::MinerSummary> {
     MINER_SUMMARY.under(miner)
 }
 
-pub(crate) fn credit_summaries() -> Range<row::CreditSummary> {
-    CREDIT_SUMMARY.all()
+pub(crate) fn segments_after(number: u64) -> Range<row::Segment> {
+    segments().after((number > 0).then(|| segment(number)))
+}
+
+pub(crate) fn summaries_after(miner: u64, segment: u64) -> Range<row::MinerSummary> {
+    summaries_of(miner).after(Some(miner_summary(miner, segment)))
+}
+
+pub(crate) fn credit_summaries_after(day: u64) -> Range<row::CreditSummary> {
+    let last = (day > 0).then(|| credit_summary(day));
+    CREDIT_SUMMARY.all().after(last)
+}
+
+pub(crate) fn bonuses_after(day: u64) -> Range<row::Bonus> {
+    BONUS.all().after((day > 0).then(|| bonus(day)))
+}
+
+pub(crate) fn parts_of_bonuses_after(day: u64) -> Range<row::BonusPart> {
+    let last = (day > 0).then(|| bonus_part(day, u64::MAX));
+    BONUS_PART.all().after(last)
+}
+
+pub(crate) fn commissions_after(user: u64, day: u64) -> Range<row::Commission> {
+    let last = (day > 0).then(|| commission(user, day));
+    COMMISSION.under(user).after(last)
+}
+
+pub(crate) fn blocks_after(number: u64) -> Range<row::Block> {
+    BLOCK.all().after((number > 0).then(|| block(number)))
+}
+
+pub(crate) fn payouts_after(id: u64) -> Range<row::Payout> {
+    PAYOUT.all().after((id > 0).then(|| payout(id)))
 }
 
 pub(crate) fn journal_entries_between(first: u64, end: u64) -> Range<row::JournalEntry> {

@@ -34,10 +34,6 @@ pub(crate) fn bonuses_below(last_day: Option<u64>) -> Range<row::Bonus> {
     BONUS.all().below(last_day.map(bonus))
 }
 
-pub(crate) fn bonus_parts() -> Range<row::BonusPart> {
-    BONUS_PART.all()
-}
-
 pub(crate) fn bonus_parts_after(last_day: u64, miner: Option<u64>) -> Range<row::BonusPart> {
     let last = miner.map(|miner| bonus_part(last_day, miner));
     BONUS_PART.under(last_day).after(last)

@@ -21,7 +21,7 @@ struct Sums {
     fee_budget: u64,
     /// Debits by day of reservation; of released payouts the day is known and nothing else.
     days: BTreeMap<u64, u64>,
-    abandoned: BTreeSet<Vec<u8>>,
+    abandoned_ids: Vec<u64>,
     in_flight: BTreeMap<String, u64>,
     open: Vec<u64>,
     confirmed: u64,
@@ -29,25 +29,62 @@ struct Sums {
     nonce_floor: u64,
 }
 
+impl Sums {
+    fn resumed(known: &row::PayoutSums) -> Self {
+        Self {
+            paid: known.paid_atomic.into(),
+            network_fees: known.network_fees_atomic.into(),
+            network_fees_pool: known.network_fees_pool_atomic.into(),
+            days: [(known.day, known.day_debit_atomic)].into(),
+            abandoned_ids: known.abandoned_ids.clone(),
+            confirmed: known.confirmed,
+            last_id: known.last_id,
+            nonce_floor: known.nonce_floor,
+            ..Self::default()
+        }
+    }
+
+    /// A sum that does not fit makes the checkpoint wrong, which costs a full verification.
+    fn checkpoint(&self, day: u64) -> row::PayoutSums {
+        row::PayoutSums {
+            last_id: self.last_id,
+            confirmed: self.confirmed,
+            abandoned_ids: self.abandoned_ids.clone(),
+            nonce_floor: self.nonce_floor,
+            paid_atomic: self.paid.try_into().unwrap_or(0),
+            network_fees_atomic: self.network_fees.try_into().unwrap_or(0),
+            network_fees_pool_atomic: self.network_fees_pool.try_into().unwrap_or(0),
+            day,
+            day_debit_atomic: self.days.get(&day).copied().unwrap_or(0),
+        }
+    }
+}
+
+/// Checks the payouts after those of `known`, and extends it with those below `end_id`.
 pub(crate) fn check(
     scan: &mut Scan<'_>,
     accounts: &row::Accounts,
     totals: &row::Totals,
+    known: &mut row::PayoutSums,
+    end_id: u64,
 ) -> Result<(), StateError> {
+    let head = scan.load(key::payout_head())?;
     let mut payouts = Vec::new();
-    scan.each(key::payouts_below(None), |_, payout| {
+    scan.each(key::payouts_after(known.last_id), |_, payout| {
         payouts.push(payout);
         Ok(())
     })?;
-    let mut sums = Sums::default();
+    let mut sums = Sums::resumed(known);
     for payout in &payouts {
         scan.check_equal("L10", || "payout ID".into(), sums.last_id + 1, payout.id);
         sums.last_id = payout.id;
         check_payout(scan, payout, &mut sums)?;
+        if payout.id < end_id && sums.open.is_empty() {
+            *known = sums.checkpoint(head.day);
+        }
     }
-    let head = scan.load(key::payout_head())?;
     let open = open_ids(&head);
-    check_inputs(scan, &head, &payouts);
+    check_inputs(scan, &head, &payouts, &sums.abandoned_ids);
     let in_flight: u128 = sums.in_flight.values().copied().map(u128::from).sum();
     scan.check_equal(
         "L5",
@@ -97,7 +134,12 @@ pub(crate) fn check(
 }
 
 /// Open payouts share no input, and only abandoned payouts are listed as still executable.
-fn check_inputs(scan: &mut Scan<'_>, head: &row::PayoutHead, payouts: &[row::Payout]) {
+fn check_inputs(
+    scan: &mut Scan<'_>,
+    head: &row::PayoutHead,
+    payouts: &[row::Payout],
+    abandoned_ids: &[u64],
+) {
     let mut seen = BTreeSet::new();
     for payout in payouts.iter().filter(|payout| payout.end.is_none()) {
         if !payout.inputs.iter().all(|input| seen.insert(input)) {
@@ -105,8 +147,7 @@ fn check_inputs(scan: &mut Scan<'_>, head: &row::PayoutHead, payouts: &[row::Pay
         }
     }
     for id in &head.executable_abandoned_ids {
-        let is_it = |it: &row::Payout| it.id == *id && matches!(it.end, Some(End::Abandoned(_)));
-        if !payouts.iter().any(is_it) {
+        if !abandoned_ids.contains(id) {
             scan.report(
                 "L10",
                 format!("payout {id} is listed as abandoned, but is not"),
@@ -138,7 +179,9 @@ fn check_rules(
     scan.check_equal("L10", what, head.day_debit_atomic, debits);
     let index = scan.keys(key::all_abandoned())?;
     let what = || "abandoned payouts".into();
-    scan.check_equal("L10", what, index, sums.abandoned.clone());
+    let abandoned = sums.abandoned_ids.iter();
+    let abandoned = abandoned.map(|id| key::abandoned(*id).into_bytes());
+    scan.check_equal("L10", what, index, abandoned.collect());
     Ok(())
 }
 
@@ -210,7 +253,7 @@ fn check_end(
             if !end.keeps_nonce {
                 sums.nonce_floor = sums.nonce_floor.max(payout.nonce + 1);
             }
-            sums.abandoned.insert(key::abandoned(id).into_bytes());
+            sums.abandoned_ids.push(id);
         }
         Some(End::Confirmed(end)) => {
             sums.confirmed += 1;

@@ -1,11 +1,13 @@
 //! Archiving and pruning lose no history and no money (promise P8), wherever they are interrupted.
 
+mod checkpoints;
 pub mod pool;
 
 use std::collections::BTreeSet;
 
 use raftpool_ledger::archive::{Stage, Table, month_name};
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::incentives::Forecast;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::weights::BLOCKS_KEPT;
 use raftpool_ledger::{Checkpoint, StateError, verify, verify_from};
@@ -178,6 +180,21 @@ fn verification_resumes_from_a_checkpoint_and_finds_missing_summaries() {
         damaged.commit([(key.unwrap(), None)].into());
         assert_ne!(verify(&damaged).unwrap(), vec![], "{kind:x}");
     }
+}
+
+#[test]
+fn the_forecast_of_incentives_counts_loyal_days_in_the_archive() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    let loyalty = settings(only_tiers(&[tier(1, 90, 2_000)]));
+    let cost = |pool: &Pool| {
+        let mut forecast = Forecast::new(&loyalty, pool.books.now_ms);
+        let step = |_| pool.read(|view| forecast.step(view).unwrap());
+        (0..100).find_map(step).unwrap()
+    };
+    let before = cost(&pool);
+    assert!(before.rebates_atomic > 0, "{before:?}");
+    pool.catch_up();
+    assert_eq!(cost(&pool), before);
 }
 
 #[test]

@@ -1,0 +1,113 @@
+//! A checkpoint saves reading old records, and hides no damage to newer ones (promise P4).
+
+use raftpool_ledger::archive::Stage;
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::{Checkpoint, verify, verify_from};
+
+use super::pool::*;
+
+/// A pass without the checkpoint reads an entry for each of at least 100 days.
+const ENTRIES_MAX: u64 = 20;
+
+/// Verifies a correct ledger; returns the next checkpoint, and whether no full pass was needed.
+#[track_caller]
+fn resume(state: &MemoryState, checkpoint: Option<&Checkpoint>) -> (Checkpoint, bool) {
+    let verified = verify_from(state, checkpoint, &mut |_, _| ()).unwrap();
+    assert_eq!(verified.violations, vec![]);
+    let next = Checkpoint::from_bytes(&verified.checkpoint.unwrap().to_bytes());
+    (next.unwrap(), verified.entries_read < ENTRIES_MAX)
+}
+
+fn keys(pool: &Pool, kind: u8) -> Vec<Vec<u8>> {
+    let all = pool.books.state.pairs().keys();
+    all.filter(|key| key[4] == kind).cloned().collect()
+}
+
+/// Whether an incremental and a full verification notice that a record is missing.
+fn is_missed(pool: &Pool, checkpoint: &Checkpoint, key: &[u8]) -> (bool, bool) {
+    let mut damaged = pool.books.state.clone();
+    damaged.commit([(key.to_vec(), None)].into());
+    let incremental = verify_from(&damaged, Some(checkpoint), &mut |_, _| ()).unwrap();
+    let full = verify(&damaged).unwrap();
+    (!incremental.violations.is_empty(), !full.is_empty())
+}
+
+#[track_caller]
+fn check_oldest_and_newest(pool: &Pool, checkpoint: &Checkpoint, kind: u8) {
+    let keys = keys(pool, kind);
+    let found = [keys.first(), keys.last()].map(|key| is_missed(pool, checkpoint, key.unwrap()));
+    assert_eq!(found, [(false, true), (true, true)], "{kind:x}");
+}
+
+#[test]
+fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    while pool.segments().first().map(|it| it.stage) != Some(Stage::Pruned) {
+        pool.books.done(pool.next().unwrap());
+    }
+    let (january, _) = resume(&pool.books.state, None);
+    pool.catch_up();
+    // Blocks and their hashes, payouts, and transactions and their hashes.
+    for kind in [0x30, 0x31, 0x40, 0x41, 0x42] {
+        check_oldest_and_newest(&pool, &january, kind);
+    }
+    // The first miner's summaries of January and February.
+    let summaries = keys(&pool, 0x92);
+    assert_eq!(is_missed(&pool, &january, &summaries[0]), (false, true));
+    assert_eq!(is_missed(&pool, &january, &summaries[1]), (true, true));
+
+    let (february, _) = resume(&pool.books.state, Some(&january));
+    assert_eq!(is_missed(&pool, &february, &summaries[1]), (false, true));
+    // Bonus parts, segments, and summaries of credits: those of the last day were paid in March.
+    for kind in [0x88, 0x91, 0x93] {
+        check_oldest_and_newest(&pool, &february, kind);
+    }
+}
+
+#[test]
+fn a_checkpoint_covers_the_commissions_of_pruned_months() {
+    let mut books = Books::on(MONDAY, rules());
+    books.done(change_settings(keeping(100)));
+    books.mine("payee", 1);
+    books.mine("a", 1);
+    books.end_day();
+    books.refer(1, "payee");
+    books.bind("a", 1);
+    for _ in MONDAY..FEBRUARY + 102 {
+        books.mine("a", 1);
+        books.end_day();
+    }
+    let archive = MemoryArchive::default();
+    let mut pool = Pool { books, archive };
+    pool.catch_up();
+    let (first, _) = resume(&pool.books.state, None);
+    let (second, is_incremental) = resume(&pool.books.state, Some(&first));
+    assert!(is_incremental && second == first);
+    check_oldest_and_newest(&pool, &second, 0x86);
+}
+
+#[test]
+fn a_checkpoint_follows_pruning_and_survives_late_changes_and_a_restore() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    let backup = pool.books.state.clone();
+    let (mut checkpoint, _) = resume(&backup, None);
+    while let Some(body) = pool.next() {
+        pool.books.done(body);
+        let (next, is_incremental) = resume(&pool.books.state, Some(&checkpoint));
+        assert!(is_incremental, "index {}", pool.books.index);
+        checkpoint = next;
+    }
+    resume(&backup, Some(&checkpoint));
+
+    let reopen = Body::ReopenBlock(ReopenBlock {
+        hash: vec![3; 32],
+        reason: "test".into(),
+    });
+    for body in [confirm(2), reopen, settle_block([3; 32], 500_000, 3)] {
+        let outcome = pool.books.run(body);
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+        (checkpoint, _) = resume(&pool.books.state, Some(&checkpoint));
+        assert!(resume(&pool.books.state, Some(&checkpoint)).1);
+    }
+}
