@@ -15,7 +15,7 @@ use anyhow::{Context, ensure};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::{Object, Storage, is_key};
-use raftpool_store::{Attachment, BackupFile, BackupInfo, Checks};
+use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks};
 use serde::{Deserialize, Serialize};
 
 use crate::config::Config;
@@ -23,8 +23,6 @@ use crate::config::Config;
 pub(crate) use download::{download, list_remote};
 pub(crate) use upload::Upload;
 
-/// The archive's directory in a backup.
-const ARCHIVE: &str = "archive";
 const INDEX_VERSION: u32 = 1;
 /// How long a remote file counts as verified. Longer than for local files, because providers charge
 /// for downloads.
@@ -32,7 +30,7 @@ const REMOTE_LIFETIME_MS: u64 = 7 * 86_400_000;
 
 /// The directories of immutable files that are backed up and restored together with the ledger.
 pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
-    let (name, directory) = (ARCHIVE.into(), config.archive_directory());
+    let (name, directory) = (ARCHIVE_ATTACHMENT.into(), config.archive_directory());
     vec![Attachment { name, directory }]
 }
 
@@ -40,7 +38,7 @@ pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
 pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
     let is_lacking = |wanted: &&ArchiveFile| {
         let (name, hash) = (
-            format!("{ARCHIVE}/{}", wanted.name),
+            format!("{ARCHIVE_ATTACHMENT}/{}", wanted.name),
             hex::encode(&wanted.hash),
         );
         !files.iter().any(|it| it.name == name && it.blake3 == hash)
@@ -100,6 +98,12 @@ impl RemoteBackup {
 }
 
 impl Index {
+    /// The backup's files, and the archive files that it lacks. An earlier backup may have uploaded
+    /// what is now the last intact copy of one of those.
+    fn wanted(&self) -> impl Iterator<Item = &BackupFile> {
+        self.files.iter().chain(&self.info.missing)
+    }
+
     fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         #[derive(Deserialize)]
         struct Version {
@@ -111,7 +115,7 @@ impl Index {
             "version {version} is not supported: use a newer binary"
         );
         let index: Self = serde_json::from_slice(bytes)?;
-        let are_names_valid = index.files.iter().all(|file| is_key(&file.name));
+        let are_names_valid = index.wanted().all(|file| is_key(&file.name));
         ensure!(are_names_valid, "a file name leads out of the backup");
         Ok(index)
     }

@@ -148,6 +148,12 @@ async fn daily_costs(
             directory: files,
         }],
     };
+    // On a node that has run for two days, every backup replaces an expired one.
+    for _ in 0..request.kept_max {
+        request.made_at_ms += 1;
+        let info = node.back_up(request.clone()).await?.info?;
+        ensure!(info.missing.is_empty(), "{:?}", info.missing);
+    }
     let (mut backups, mut verifications, mut checkpoint) = (Vec::new(), Vec::new(), None);
     for _ in 0..=SAMPLES {
         // Backups are hourly by default, so nearly all of them find their files recently verified.

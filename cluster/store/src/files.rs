@@ -58,12 +58,17 @@ pub(crate) fn create_directory(path: &Path) -> Result<(), StoreError> {
     if path.is_dir() {
         return Ok(());
     }
+    create_directory_unsynced(path)?;
+    sync_parent(path)
+}
+
+/// Creates a directory and its parents if they do not exist; the caller syncs them.
+pub(crate) fn create_directory_unsynced(path: &Path) -> Result<(), StoreError> {
     DirBuilder::new()
         .recursive(true)
         .mode(DIRECTORY_MODE)
         .create(path)
-        .map_err(StoreError::file("create directory", path))?;
-    sync_parent(path)
+        .map_err(StoreError::file("create directory", path))
 }
 
 /// Takes a directory that is there already away from everybody but its owner. Where this process may

@@ -46,8 +46,9 @@ mod metrics;
 mod error;
 
 pub use backup::{
-    Attachment, BackupFile, BackupInfo, BackupRequest, Checks, FoundBackup, Founding, Progress,
-    backup_files, found_anew, list_backups, restore_backup, verify_backup, verify_backup_with,
+    ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, BackupRequest, Checks, FoundBackup,
+    Founding, Progress, SkippedFile, backup_files, found_anew, list_backups, restore_backup,
+    verify_backup, verify_backup_ledger, verify_backup_with,
 };
 pub use error::StoreError;
 pub use fail_stop::FailStop;

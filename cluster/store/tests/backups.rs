@@ -9,7 +9,7 @@ use raftpool_store::{
     verify_backup, verify_backup_with,
 };
 
-use crate::common::{apply_usual, files_of, open, options};
+use crate::common::{apply_usual, files_of, open, options, paths_in};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -166,8 +166,50 @@ async fn attachments_are_stored_once_verified_and_restored() {
     let two = "archive/journal/2.parquet";
     assert_eq!(fs::read(data.join(two)).unwrap(), b"two");
 
+    // The ledger does not record the file, so nothing shows that the backup's copy is the better one.
+    fs::write(data.join(two), "other").unwrap();
+    options.directory = root.path().join("again");
+    restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
+    assert_eq!(fs::read(data.join(two)).unwrap(), b"other");
+
     fs::remove_file(second.join(two)).unwrap();
     assert!(verify(&second).unwrap_err().contains(two));
     fs::write(first.join("attachments.json"), "[]").unwrap();
     assert!(verify(&first).unwrap_err().contains("attachments.json"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_usual(&store, 0..5).await;
+    let archive = root.path().join("archive/journal");
+    fs::create_dir_all(&archive).unwrap();
+    for name in ["1.parquet", "2.parquet", "3.parquet"] {
+        fs::write(archive.join(name), name).unwrap();
+    }
+    let first = back_up(&store, root.path(), 1);
+    // The open handle keeps the inode number from being given to a new directory.
+    let reused = fs::File::open(first.join("archive/journal")).unwrap();
+    back_up(&store, root.path(), 2);
+    back_up(&store, root.path(), 3);
+    let fourth = back_up(&store, root.path(), 4);
+    assert!(!first.exists());
+
+    let spare = root.path().join("backups/.spare-archive-node-1/journal");
+    fs::remove_file(spare.join("1.parquet")).unwrap();
+    fs::write(spare.join("1.parquet"), "damaged").unwrap();
+    fs::rename(archive.join("2.parquet"), archive.join("2.superseded")).unwrap();
+    fs::write(archive.join("3.parquet"), "damaged").unwrap();
+    fs::write(archive.join("4.parquet"), "new").unwrap();
+    let fifth = back_up(&store, root.path(), 5);
+    store.close().await.unwrap();
+    let kept = fifth.join("archive/journal");
+    assert_eq!(inode(&kept), reused.metadata().unwrap().ino());
+    verify(&fourth).unwrap();
+    verify(&fifth).unwrap();
+    let contents = paths_in(&kept).into_iter();
+    let contents = Vec::from_iter(contents.map(|path| fs::read_to_string(path).unwrap()));
+    assert_eq!(contents, ["1.parquet", "2.parquet", "3.parquet", "new"]);
+    assert!(kept.join("2.superseded").exists());
 }

@@ -14,6 +14,9 @@ pub struct BackupMade {
     pub index: u64,
     /// Bytes of its files.
     pub size_bytes: u64,
+    /// The archive files that it lacks, because no intact copy was found.
+    #[serde(default)]
+    pub missing: Vec<String>,
 }
 
 /// Makes backups of this node's books.

@@ -4,11 +4,20 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool_storage::Storage;
-use raftpool_store::Checks;
+use raftpool_storage::{Storage, StorageError};
+use raftpool_store::{BackupFile, Checks, StoreError};
 
 use super::{RemoteBackup, subject_of};
 use crate::progress::Progress;
+
+/// The result of [`download`].
+#[derive(Default)]
+pub(crate) struct Downloaded {
+    /// The number of files that were taken from a local backup.
+    pub(crate) skipped: usize,
+    /// One error for each attached file that is missing or damaged remotely.
+    pub(crate) damage: Vec<anyhow::Error>,
+}
 
 /// The backups of all nodes and clusters in a location, ordered by log index.
 pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
@@ -19,16 +28,16 @@ pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteB
 }
 
 /// Assembles `backup` in `target` and checks each file's hash. A file that `checks` vouches for is
-/// taken from the backup of the same name in `local`, if possible; returns the number of these.
+/// taken from the backup of the same name in `local`, if possible.
 ///
 /// # Errors
-/// When a request fails, or a file is missing or damaged; the error names the file.
+/// When a request fails, or a file of the ledger is missing or damaged; the error names the file.
 pub(crate) async fn download(
     storage: &Storage,
     backup: &RemoteBackup,
     target: &Path,
     (local, checks): (&Path, &Checks),
-) -> anyhow::Result<usize> {
+) -> anyhow::Result<Downloaded> {
     let index = backup.index(storage).await??;
     let stored = storage.list(&backup.files_prefix()).await?;
     let checked = stored
@@ -36,8 +45,8 @@ pub(crate) async fn download(
         .filter(|object| checks.contains(&subject_of(storage, object)));
     let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
     let progress = Progress::bytes("downloading", index.info.size_bytes);
-    let mut skipped = 0;
-    for file in &index.files {
+    let mut downloaded = Downloaded::default();
+    for file in index.wanted() {
         let (key, path) = (backup.file_key(file), target.join(&file.name));
         let own = local.join(&backup.name).join(&file.name);
         std::fs::create_dir_all(path.parent().unwrap_or(target))
@@ -46,15 +55,32 @@ pub(crate) async fn download(
             && file.verify(&own).is_ok()
             && std::fs::hard_link(&own, &path).is_ok();
         if is_linked {
-            skipped += 1;
-        } else {
-            let name = format!("`{}` of {}", file.name, backup.name);
-            let fetched = storage.get_to_file(&key, &path).await;
-            fetched.with_context(|| format!("cannot download {name}"))?;
-            file.verify(&path)
-                .with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))?;
+            downloaded.skipped += 1;
+        } else if let Err(error) = fetch(storage, backup, file, &path).await {
+            let is_lost = error.is::<StoreError>()
+                || error.downcast_ref().is_some_and(StorageError::is_missing);
+            if !is_lost || !file.name.contains('/') {
+                return Err(error);
+            }
+            if !index.info.missing.contains(file) {
+                downloaded.damage.push(error);
+            }
         }
         progress.advance(file.size_bytes);
     }
-    Ok(skipped)
+    Ok(downloaded)
+}
+
+async fn fetch(
+    storage: &Storage,
+    backup: &RemoteBackup,
+    file: &BackupFile,
+    path: &Path,
+) -> anyhow::Result<()> {
+    let key = backup.file_key(file);
+    let name = format!("`{}` of {}", file.name, backup.name);
+    let fetched = storage.get_to_file(&key, path).await;
+    fetched.with_context(|| format!("cannot download {name}"))?;
+    file.verify(path)
+        .with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))
 }

@@ -147,3 +147,38 @@ async fn a_damaged_local_backup_does_not_become_a_remote_one() {
     let keys: BTreeSet<_> = scene.files().await.into_iter().map(|it| it.key).collect();
     assert!(!keys.contains(&key_of_node(1, "files", &current.blake3)));
 }
+
+#[tokio::test]
+async fn a_remote_archive_file_outlives_the_local_copies_and_never_blocks_a_download() {
+    let scene = Scene::new();
+    let storage = &scene.storage;
+    let file = |name: &str| BackupFile {
+        name: format!("archive/{name}"),
+        size_bytes: name.len() as u64,
+        blake3: blake3::hash(name.as_bytes()).to_hex().to_string(),
+    };
+    scene.upload(1, 1, 0).await.unwrap();
+    let backup = list_remote(storage).await.unwrap().remove(0);
+    let mut index = backup.index(storage).await.unwrap().unwrap();
+    index.info.missing = vec![file("kept"), file("gone")];
+    index.files.extend([file("damaged"), file("deleted")]);
+    let index = serde_json::to_vec(&index).unwrap();
+    storage
+        .put(&backup.index_key(), index.into())
+        .await
+        .unwrap();
+    for name in ["kept", "damaged"] {
+        let key = backup.file_key(&file(name));
+        storage.put(&key, "kept".into()).await.unwrap();
+    }
+    scene.upload(1, 2, 0).await.unwrap();
+
+    let target = scene.root.path().join("downloaded");
+    let nothing = (scene.root.path(), &Checks::default());
+    let downloaded = download(storage, &backup, &target, nothing).await.unwrap();
+    assert_eq!(fs::read(target.join("archive/kept")).unwrap(), b"kept");
+    let damage = Vec::from_iter(downloaded.damage.iter().map(ToString::to_string));
+    assert_eq!(damage.len(), 2, "{damage:?}");
+    assert!(damage[0].contains("archive/damaged") && damage[1].contains("archive/deleted"));
+    verify_backup(&target, |_| Ok(())).unwrap();
+}

@@ -145,7 +145,7 @@ impl Upload {
         let mut needed = BTreeSet::new();
         for backup in kept {
             match backup.index(&self.storage).await? {
-                Ok(index) => needed.extend(index.files.iter().map(|file| backup.file_key(file))),
+                Ok(index) => needed.extend(index.wanted().map(|file| backup.file_key(file))),
                 // It may need any file. It expires like any other backup.
                 Err(error) => {
                     let error = format!("{error:#}");

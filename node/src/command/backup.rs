@@ -15,7 +15,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_storage::StorageError;
 use raftpool_store::{
     BackupInfo, BackupRequest, Checks, Founding, Store, StoreOptions, backup_files, list_backups,
-    restore_backup, verify_backup_with,
+    restore_backup, verify_backup_ledger, verify_backup_with,
 };
 
 use self::source::Source;
@@ -120,8 +120,12 @@ async fn create(config_file: &Path) -> anyhow::Result<()> {
             name,
             index,
             size_bytes,
+            missing,
             ..
-        }) => println!("{name}: log index {index}, {size_bytes} bytes"),
+        }) => {
+            println!("{name}: log index {index}, {size_bytes} bytes");
+            missing.iter().for_each(|name| report_missing(name));
+        }
         Err(error) if is_not_running(&error) => create_stopped(&config).await?,
         Err(error) => return Err(error),
     }
@@ -160,7 +164,12 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
         info.index, info.size_bytes
     );
     println!("the node is stopped, so the backup may not include its latest log entries");
+    info.missing.iter().for_each(|it| report_missing(&it.name));
     Ok(())
+}
+
+fn report_missing(name: &str) {
+    eprintln!("warning: the backup lacks {name}, which is missing or damaged on the node");
 }
 
 async fn list(config: &Config) -> anyhow::Result<()> {
@@ -172,7 +181,7 @@ async fn list(config: &Config) -> anyhow::Result<()> {
     for backup in found {
         let name = backup.name();
         match backup.info {
-            Ok(info) => println!("{name}: complete, {}", described(&info)),
+            Ok(info) => println!("{name}: {}, {}", condition(&info), described(&info)),
             Err(error) => println!("{name}: NOT USABLE, {}", chain_of(&error.into())),
         }
     }
@@ -186,7 +195,10 @@ async fn list(config: &Config) -> anyhow::Result<()> {
     for backup in found {
         let name = &backup.name;
         match backup.index(&storage).await {
-            Ok(Ok(index)) => println!("{name}: remote, complete, {}", described(&index.info)),
+            Ok(Ok(index)) => {
+                let info = &index.info;
+                println!("{name}: remote, {}, {}", condition(info), described(info));
+            }
             Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", chain_of(&error)),
             // Its node has deleted it since the listing.
             Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
@@ -194,6 +206,13 @@ async fn list(config: &Config) -> anyhow::Result<()> {
         }
     }
     Ok(())
+}
+
+fn condition(info: &BackupInfo) -> String {
+    match info.missing.len() {
+        0 => "complete".to_owned(),
+        count => format!("lacks {}", counted(count, "archive file")),
+    }
 }
 
 fn described(info: &BackupInfo) -> String {
@@ -206,6 +225,8 @@ fn described(info: &BackupInfo) -> String {
 
 async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     let source = Source::find(&args.backup, args.full).await?;
+    let damage = Vec::from_iter(source.damage.iter().map(chain_of));
+    ensure!(damage.is_empty(), "{}", damage.join("; "));
     let recorded = Checks::of_backup(&source.path, now_ms());
     let mut checks = match args.full {
         true => Checks::default(),
@@ -255,13 +276,12 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let report = |done: u64, total: u64| progress.set(done, total);
     // `restore_backup` reads every file in any case.
     let mut checks = Checks::of_backup(path, now_ms());
-    let (info, _, (mismatch, violations, segments)) =
-        verify_backup_with(path, &mut checks, &report, |state| {
+    let (info, (mismatch, violations)) =
+        verify_backup_ledger(path, &mut checks, &report, |state| {
             let view = LedgerView::new(state);
             Ok((
                 other_pool(config, &view)?,
                 Verified::read(&view)?.violations,
-                pruned_segments(&view)?,
             ))
         })?;
     drop(progress);
@@ -274,8 +294,6 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     if let Some(mismatch) = mismatch {
         bail!("cannot restore {}: {mismatch}", path.display());
     }
-    // Balances do not depend on the archive, and the node can fetch the files later.
-    report_archive(path, &segments)?;
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
     let founding = founding(
@@ -301,8 +319,17 @@ fn copy_back(
     let attachments = attachments(config);
     let progress = Progress::bytes("restoring", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
-    restore_backup(path, options, founding, &attachments, &report)?;
+    let skipped = restore_backup(path, options, founding, &attachments, &report)?;
     drop(progress);
+    // Balances do not depend on the archive, and the node can fetch the files later.
+    for file in skipped {
+        let outcome = match file.is_present {
+            true => "the node's intact copy was kept",
+            false => "it was not restored",
+        };
+        let name = file.name;
+        println!("{name} is missing from the backup or damaged: {outcome}");
+    }
     let (_, files) = backup_files(path)?;
     let attached = files.iter().filter_map(|file| file.name.split_once('/'));
     let mut left: BTreeSet<&str> = attached.map(|(name, _)| name).collect();

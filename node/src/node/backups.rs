@@ -197,6 +197,7 @@ impl Backups {
                     path: path.display().to_string(),
                     index: info.index,
                     size_bytes: info.size_bytes,
+                    missing: info.missing.into_iter().map(|file| file.name).collect(),
                 })
             }
             Ok((_, _, Err(error))) | Err(error) => {

@@ -1,5 +1,6 @@
 //! Archiving and pruning: keepers in one process, and a cluster of real nodes.
 
+mod backups;
 mod keepers;
 mod nodes;
 mod queries;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{BackupInfo, MAKING, PREFIX, REMOVING};
+use super::{Attachment, BackupInfo, MAKING, PREFIX, REMOVING};
 use crate::error::StoreError;
 use crate::files;
 
@@ -63,17 +63,47 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
 }
 
 /// Removes all backups of a node but the newest ones. Each is renamed first, so that one that is
-/// half gone is no backup any more.
-pub(super) fn prune(directory: &Path, node: u64, kept_max: usize) -> Result<(), StoreError> {
+/// half gone is no backup any more. The directories of its attachments become the node's spares.
+pub(super) fn prune(
+    directory: &Path,
+    node: u64,
+    kept_max: usize,
+    attachments: &[Attachment],
+) -> Result<(), StoreError> {
     let own = names_of(directory, node)?;
     for name in own.iter().take(own.len().saturating_sub(kept_max)) {
         let path = directory.join(name);
         let removing = directory.join(format!("{REMOVING}{name}"));
         std::fs::rename(&path, &removing).map_err(StoreError::file("rename", &path))?;
         files::sync(directory)?;
+        for attachment in attachments {
+            let spare = spare_of(directory, node, attachment);
+            move_directory(&removing.join(&attachment.name), &spare);
+        }
         files::remove_directory(&removing)?;
     }
     Ok(())
+}
+
+/// Moves the node's spares into the backup that is being made. A spare has nearly all the links that
+/// the backup needs, and creating, syncing and deleting them every time would grow with the archive.
+pub(super) fn use_spares(directory: &Path, node: u64, attachments: &[Attachment], making: &Path) {
+    for attachment in attachments {
+        let spare = spare_of(directory, node, attachment);
+        move_directory(&spare, &making.join(&attachment.name));
+    }
+}
+
+fn spare_of(directory: &Path, node: u64, attachment: &Attachment) -> PathBuf {
+    directory.join(format!(".spare-{}{}", attachment.name, suffix(node)))
+}
+
+/// A symbolic link is not moved, because a backup deletes surplus files in its spare.
+fn move_directory(from: &Path, to: &Path) {
+    if std::fs::symlink_metadata(from).is_ok_and(|found| found.is_dir()) {
+        // Without a spare, the next backup only takes longer.
+        let _ = std::fs::rename(from, to);
+    }
 }
 
 /// The backups of one node, oldest first.

@@ -94,7 +94,7 @@ impl Checks {
 }
 
 /// The same for all hard links to a file, and different after it was written or replaced.
-pub(super) fn subject_of(path: &Path, file: &BackupFile) -> Result<String, StoreError> {
+fn subject_of(path: &Path, file: &BackupFile) -> Result<String, StoreError> {
     let found = std::fs::metadata(path).map_err(StoreError::file("open", path))?;
     Ok(format!(
         "{} {} {} {} {}.{}",

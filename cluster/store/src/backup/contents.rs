@@ -32,19 +32,11 @@ pub struct BackupFile {
     pub blake3: String,
 }
 
-/// An entry of `attachments.json`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Attached {
-    pub(super) file: BackupFile,
-    /// The size and modification time of the node's file, by which it is recognized as unchanged.
-    pub(super) source_version: String,
-}
-
 /// What the metadata of a backup says, after checking that it is consistent.
 pub(super) struct Contents {
     pub(super) info: BackupInfo,
     pub(super) snapshot: SnapshotFiles,
-    pub(super) attached: Vec<Attached>,
+    pub(super) attached: Vec<BackupFile>,
     metadata: Vec<BackupFile>,
 }
 
@@ -97,6 +89,15 @@ impl BackupFile {
 
 impl Contents {
     pub(super) fn read(path: &Path) -> Result<Self, StoreError> {
+        let mut contents = Self::check(path)?;
+        if contents.info.attachments_blake3.is_some() {
+            contents.attached = read_attached(path)?;
+        }
+        Ok(contents)
+    }
+
+    /// Checks the hashes of the metadata, and leaves the list of attachments empty.
+    pub(super) fn check(path: &Path) -> Result<Self, StoreError> {
         let info = BackupInfo::read(path)?;
         let snapshot = SnapshotFiles::open(path, info.cluster_id(path)?)?;
         let sealed = |name: &str, blake3: &str| {
@@ -108,16 +109,14 @@ impl Contents {
             Ok::<_, StoreError>(file)
         };
         let mut metadata = vec![sealed(MANIFEST_NAME, &info.manifest_blake3)?];
-        let mut attached = Vec::new();
         if let Some(blake3) = &info.attachments_blake3 {
             metadata.push(sealed(ATTACHMENTS_NAME, blake3)?);
-            attached = read_attached(path)?;
         }
         metadata.push(BackupFile::read(FILE_NAME, &path.join(FILE_NAME))?);
         Ok(Self {
             info,
             snapshot,
-            attached,
+            attached: Vec::new(),
             metadata,
         })
     }
@@ -125,7 +124,7 @@ impl Contents {
     /// All files but the metadata.
     pub(super) fn files(&self) -> Vec<BackupFile> {
         let mut files = BackupFile::of_snapshot(&self.snapshot);
-        files.extend(self.attached.iter().map(|attached| attached.file.clone()));
+        files.extend(self.attached.iter().cloned());
         files
     }
 }
@@ -136,12 +135,20 @@ pub(super) fn is_plain(name: &str) -> bool {
     !name.is_empty() && !name.starts_with('.') && name.bytes().all(is_allowed)
 }
 
-fn read_attached(path: &Path) -> Result<Vec<Attached>, StoreError> {
+/// Where the node keeps the attached file `name`; `None` if it is not a file of any attachment.
+pub(super) fn location_of(attachments: &[Attachment], name: &str) -> Option<PathBuf> {
+    let (first, rest) = name.split_once('/')?;
+    let attachment = attachments.iter().find(|it| it.name == first)?;
+    let is_valid = rest.split('/').all(is_plain);
+    is_valid.then(|| attachment.directory.join(rest))
+}
+
+fn read_attached(path: &Path) -> Result<Vec<BackupFile>, StoreError> {
     let file = path.join(ATTACHMENTS_NAME);
     let bytes = std::fs::read(&file).map_err(StoreError::file("read", &file))?;
-    let attached: Vec<Attached> = serde_json::from_slice(&bytes)
+    let attached: Vec<BackupFile> = serde_json::from_slice(&bytes)
         .map_err(|error| damaged(path, format!("{ATTACHMENTS_NAME}: {error}")))?;
-    let mut names = attached.iter().map(|attached| attached.file.name.as_str());
+    let mut names = attached.iter().map(|file| file.name.as_str());
     if let Some(name) = names.find(|name| !name.split('/').all(is_plain)) {
         return Err(damaged(path, format!("invalid attachment name `{name}`")));
     }

@@ -14,8 +14,14 @@ mod contents;
 
 mod fill;
 
+mod put_back;
+
+mod recorded;
+
 mod restore;
 
+use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use raftpool_ledger::StateRead;
@@ -24,9 +30,12 @@ use serde::{Deserialize, Serialize};
 
 pub use self::catalog::{FoundBackup, list_backups};
 pub use self::checks::Checks;
-use self::contents::{ATTACHMENTS_NAME, Attached, Contents};
+use self::contents::{ATTACHMENTS_NAME, Contents};
 pub use self::contents::{Attachment, BackupFile, backup_files};
-use self::fill::Filler;
+use self::fill::{Attached, Filler};
+pub use self::put_back::SkippedFile;
+pub use self::recorded::ARCHIVE_ATTACHMENT;
+use self::recorded::recorded_files;
 pub use self::restore::{Founding, found_anew, restore_backup};
 use crate::database::{family, open_checkpoint};
 use crate::error::StoreError;
@@ -74,6 +83,9 @@ pub struct BackupInfo {
     /// BLAKE3 of the list of its attachments, if it has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     attachments_blake3: Option<String>,
+    /// The archive files of its ledger that it lacks, because no intact copy was found.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<BackupFile>,
     /// BLAKE3 of this record with nothing here.
     check: String,
 }
@@ -95,7 +107,8 @@ pub struct BackupRequest {
 
 impl StateStore {
     /// Makes a backup of the present state and removes the oldest ones. Blocks, as long as it takes
-    /// to copy the files that have changed.
+    /// to copy the files that have changed. An archive file of which neither the node nor a backup
+    /// has an intact copy is left out, and listed in [`BackupInfo::missing`].
     ///
     /// # Errors
     /// When nothing was applied yet, or a file cannot be written; then there is no new backup.
@@ -119,7 +132,8 @@ impl StateStore {
         catalog::remove_leftovers(&request.directory, node)?;
         catalog::keep_private(&request.directory, node)?;
         let path = make(core, request, progress)?;
-        catalog::prune(&request.directory, node, request.kept_max.max(1))?;
+        let kept_max = request.kept_max.max(1);
+        catalog::prune(&request.directory, node, kept_max, &request.attachments)?;
         let info = Ok(BackupInfo::read(&path)?);
         Ok(FoundBackup { path, info })
     }
@@ -137,28 +151,37 @@ fn make(
         let problem = "there is nothing to back up yet".to_owned();
         return Err(damaged(&request.directory, problem));
     };
-    let (digest, ledger_time_ms) = read_checkpoint(snapshot.path(), |state| {
+    let attachments = &request.attachments;
+    let (digest, ledger_time_ms, recorded) = read_checkpoint(snapshot.path(), |state| {
         let view = LedgerView::new(state);
-        Ok((view.digest()?, view.time_ms()?))
+        let recorded = match attachments.iter().any(|it| it.name == ARCHIVE_ATTACHMENT) {
+            true => recorded_files(state)?,
+            false => BTreeMap::new(),
+        };
+        Ok((view.digest()?, view.time_ms()?, recorded))
     })?;
     let (index, time_ms) = (last.index(), request.made_at_ms);
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
     let making = request.directory.join(format!("{MAKING}{name}"));
     files::create_directory(&making)?;
     let directory = &request.directory;
+    catalog::use_spares(directory, identity.node_id, attachments, &making);
     let earlier = catalog::names_of(directory, identity.node_id)?;
     let earlier = earlier.iter().map(|name| directory.join(name)).collect();
     let mut checks = Checks::of_node(directory, identity.node_id, time_ms);
     let filler = Filler::new(&making, earlier, &mut checks);
-    let attached = filler.fill(&snapshot, &request.attachments, progress)?;
+    let Attached {
+        files: attached,
+        missing,
+    } = filler.fill(&snapshot, attachments, recorded, progress)?;
     checks.save();
     snapshot.write_manifest(&making)?;
     let attachments_blake3 = write_attached(&making, &attached)?;
-    let attached_bytes: u64 = attached.iter().map(|it| it.file.size_bytes).sum();
+    let attached_bytes: u64 = attached.iter().map(|it| it.size_bytes).sum();
     let info = BackupInfo {
-        version: match attachments_blake3 {
-            Some(_) => BACKUP_VERSION,
-            None => PLAIN_VERSION,
+        version: match attached.is_empty() && missing.is_empty() {
+            true => PLAIN_VERSION,
+            false => BACKUP_VERSION,
         },
         cluster: hex::encode(identity.cluster_id),
         node: identity.node_id,
@@ -171,29 +194,37 @@ fn make(
         size_bytes: snapshot.size_bytes() + attached_bytes,
         manifest_blake3: BackupFile::read(MANIFEST_NAME, &making.join(MANIFEST_NAME))?.blake3,
         attachments_blake3,
+        missing,
         check: String::new(),
     };
-    let info = info.sealed(&making)?;
-    let text = serde_json::to_vec_pretty(&info);
-    let text = text.map_err(|error| damaged(&making, error.to_string()))?;
-    files::write_atomically(&making.join(FILE_NAME), &text)?;
-    // The metadata is read back like the files, so that no backup is invalid from the start.
-    Contents::read(&making)?;
-    files::sync(&making)?;
-    let path = request.directory.join(format!("{PREFIX}{name}"));
-    std::fs::rename(&making, &path).map_err(StoreError::file("rename to", &path))?;
-    files::sync_parent(&path)?;
+    let path = directory.join(format!("{PREFIX}{name}"));
+    publish(&making, info, &path)?;
     Ok(path)
 }
 
+/// Writes `backup.json`, and durably gives the complete directory its final name.
+fn publish(making: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreError> {
+    let text = serde_json::to_vec_pretty(&info.sealed(making)?);
+    let text = text.map_err(|error| damaged(making, error.to_string()))?;
+    files::write_atomically(&making.join(FILE_NAME), &text)?;
+    // The metadata is read back like the files, so that no backup is invalid from the start.
+    Contents::check(making)?;
+    files::sync(making)?;
+    std::fs::rename(making, path).map_err(StoreError::file("rename to", path))?;
+    files::sync_parent(path)
+}
+
 /// Writes the list of attachments, if there are any, and returns its hash.
-fn write_attached(making: &Path, attached: &[Attached]) -> Result<Option<String>, StoreError> {
+fn write_attached(making: &Path, attached: &[BackupFile]) -> Result<Option<String>, StoreError> {
     if attached.is_empty() {
         return Ok(None);
     }
-    let text = serde_json::to_vec_pretty(attached);
+    let text = serde_json::to_vec(attached);
     let text = text.map_err(|error| damaged(making, error.to_string()))?;
-    files::write_atomically(&making.join(ATTACHMENTS_NAME), &text)?;
+    let path = making.join(ATTACHMENTS_NAME);
+    let written = files::create(&path)?.write_all(&text);
+    written.map_err(StoreError::file("write", &path))?;
+    files::sync(&path)?;
     Ok(Some(blake3::hash(&text).to_hex().to_string()))
 }
 
@@ -219,13 +250,38 @@ pub fn verify_backup_with<T>(
     progress: Progress<'_>,
     query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
 ) -> Result<(BackupInfo, usize, T), StoreError> {
-    let contents = Contents::read(path)?;
+    verify_contents(path, Contents::read(path)?, checks, progress, query)
+}
+
+/// [`verify_backup_with`] for the ledger alone, which can be restored without the attachments.
+///
+/// # Errors
+/// As [`verify_backup`].
+pub fn verify_backup_ledger<T>(
+    path: &Path,
+    checks: &mut Checks,
+    progress: Progress<'_>,
+    query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
+) -> Result<(BackupInfo, T), StoreError> {
+    let (info, _, found) = verify_contents(path, Contents::check(path)?, checks, progress, query)?;
+    Ok((info, found))
+}
+
+fn verify_contents<T>(
+    path: &Path,
+    contents: Contents,
+    checks: &mut Checks,
+    progress: Progress<'_>,
+    query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
+) -> Result<(BackupInfo, usize, T), StoreError> {
+    let listed = contents.files();
+    let total_bytes: u64 = listed.iter().map(|file| file.size_bytes).sum();
     let (mut skipped, mut done_bytes) = (0, 0);
-    for file in contents.files() {
+    for file in listed {
         let was_read = checks.verify(&path.join(&file.name), &file)?;
         skipped += usize::from(!was_read);
         done_bytes += file.size_bytes;
-        progress(done_bytes, contents.info.size_bytes);
+        progress(done_bytes, total_bytes);
     }
     let position = contents.snapshot.meta().last_log_id;
     let info = contents.info;

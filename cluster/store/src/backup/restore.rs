@@ -18,7 +18,9 @@ use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
 use super::contents::Contents;
-use super::{Attachment, Checks, Progress, damaged, verify_backup_with};
+use super::put_back::{SkippedFile, put_back};
+use super::recorded::recorded_files;
+use super::{Attachment, Checks, Progress, damaged, verify_backup_ledger};
 use crate::database::{Claim, Database, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
@@ -43,32 +45,38 @@ pub struct Founding {
 }
 
 /// Fills an empty data directory from a backup, as the only member of the cluster in `options`.
-/// Attached files are restored to the directory of the attachment with their name, if there is one.
-/// Blocks.
+/// Attached files are restored to the directory of the attachment with their name, if there is one;
+/// those that are missing or damaged in the backup are skipped and returned. Blocks.
 ///
 /// # Errors
-/// When the directory is not empty, the backup is damaged, or the identity is one that the backup's
-/// cluster has used. A directory that was only half filled is never opened: empty it and try again.
+/// When the directory is not empty, the backup's ledger is damaged, or the identity is one that the
+/// backup's cluster has used. A directory that was only half filled is never opened: empty it and try
+/// again.
 pub fn restore_backup(
     backup: &Path,
     options: &StoreOptions,
     founding: &Founding,
     attachments: &[Attachment],
     progress: Progress<'_>,
-) -> Result<(), StoreError> {
+) -> Result<Vec<SkippedFile>, StoreError> {
     let directory = &options.directory;
     if directory.exists() && !files::names(directory)?.is_empty() {
         return Err(StoreError::NotEmpty {
             path: directory.into(),
         });
     }
-    // Every byte is first verified and then copied.
-    let verifying = |done: u64, total: u64| progress(done, 2 * total);
-    let (info, _, ()) = verify_backup_with(backup, &mut Checks::default(), &verifying, |_| Ok(()))?;
-    let old = info.cluster_id(backup)?;
     let Contents {
-        snapshot, attached, ..
+        info,
+        snapshot,
+        attached,
+        ..
     } = Contents::read(backup)?;
+    // The ledger is first verified, and then everything is copied.
+    let total_bytes = snapshot.size_bytes() + info.size_bytes;
+    let verifying = |done: u64, _: u64| progress(done, total_bytes);
+    let mut checks = Checks::default();
+    let (_, recorded) = verify_backup_ledger(backup, &mut checks, &verifying, recorded_files)?;
+    let old = info.cluster_id(backup)?;
     let used = ids_up_to(snapshot.meta().last_membership.membership());
     let node_id = options.identity.node_id;
     if node_id <= used {
@@ -79,44 +87,20 @@ pub fn restore_backup(
     files::create_directory(&state)?;
     let current = state.join("gen-00000001");
     files::create_directory(&current)?;
-    let mut done_bytes = info.size_bytes;
+    let mut done_bytes = snapshot.size_bytes();
     let mut advance = |size_bytes: u64| {
         done_bytes += size_bytes;
-        progress(done_bytes, 2 * info.size_bytes);
+        progress(done_bytes, total_bytes);
     };
     for (file, size_bytes) in snapshot.files() {
         files::copy(&file, &current.join(file.file_name().unwrap_or_default()))?;
         advance(size_bytes);
     }
-    for file in attached.iter().map(|attached| &attached.file) {
-        restore_attached(backup, &file.name, attachments)?;
-        advance(file.size_bytes);
-    }
+    let skipped = put_back(backup, &attached, &recorded, attachments, &mut advance)?;
     files::sync(&current)?;
     generation::switch(&state, &current)?;
-    found_anew(options, founding, old)
-}
-
-/// Replaces the target atomically, because its directory may hold the only other copy.
-fn restore_attached(
-    backup: &Path,
-    name: &str,
-    attachments: &[Attachment],
-) -> Result<(), StoreError> {
-    let mut segments = name.split('/');
-    let first = segments.next();
-    let Some(attachment) = attachments.iter().find(|it| Some(&*it.name) == first) else {
-        return Ok(());
-    };
-    let mut target = attachment.directory.clone();
-    for segment in segments {
-        files::create_directory(&target)?;
-        target.push(segment);
-    }
-    let temporary = target.with_file_name(".restoring");
-    files::copy(&backup.join(name), &temporary)?;
-    std::fs::rename(&temporary, &target).map_err(StoreError::file("rename to", &target))?;
-    files::sync_parent(&target)
+    found_anew(options, founding, old)?;
+    Ok(skipped)
 }
 
 /// Makes a node that is stopped the only member of the cluster in `options`, with everything that

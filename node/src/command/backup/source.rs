@@ -18,6 +18,8 @@ pub(super) struct Source {
     pub(super) path: PathBuf,
     /// Remote files that were not downloaded because the node has verified them recently.
     pub(super) skipped: usize,
+    /// One error for each attached file that is missing or damaged remotely.
+    pub(super) damage: Vec<anyhow::Error>,
     /// Holds a downloaded backup, and deletes it when dropped.
     _scratch: Option<TempDir>,
 }
@@ -45,6 +47,7 @@ impl Source {
         Self {
             path,
             skipped: 0,
+            damage: Vec::new(),
             _scratch: None,
         }
     }
@@ -64,15 +67,19 @@ impl Source {
         let checks = if is_full { &none } else { &recorded };
         let downloaded = download(&storage, backup, &path, (directory, checks)).await;
         // Only a file that fails verification causes this type of error.
-        if downloaded
-            .as_ref()
-            .is_err_and(|error| error.is::<StoreError>())
-        {
+        let is_damage = |error: &anyhow::Error| error.is::<StoreError>();
+        let has_damage = match &downloaded {
+            Ok(downloaded) => downloaded.damage.iter().any(is_damage),
+            Err(error) => is_damage(error),
+        };
+        if has_damage {
             recorded.discard();
         }
+        let downloaded = downloaded?;
         Ok(Self {
             path,
-            skipped: downloaded?,
+            skipped: downloaded.skipped,
+            damage: downloaded.damage,
             _scratch: Some(scratch),
         })
     }

@@ -1,0 +1,40 @@
+//! The archive files that a ledger records. Its hashes decide which copy of a file is intact.
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::archive::Stage;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{StateError, StateRead};
+
+use super::contents::BackupFile;
+
+/// The name of the attachment whose files are checked against the hashes in the ledger.
+pub const ARCHIVE_ATTACHMENT: &str = "archive";
+
+/// What the ledger says about one file.
+pub(super) struct Recorded {
+    pub(super) file: BackupFile,
+    /// Whether its rows have left the ledger. Until then, a node may not have fetched it yet.
+    pub(super) is_needed: bool,
+}
+
+/// The files of all coins, by their names in a backup.
+pub(super) fn recorded_files(
+    state: &dyn StateRead,
+) -> Result<BTreeMap<String, Recorded>, StateError> {
+    let (view, mut recorded) = (LedgerView::new(state), BTreeMap::new());
+    for coin in view.coins()? {
+        for segment in view.in_coin(coin.params.id, |view| view.segments())? {
+            let is_needed = segment.stage >= Stage::Pruning;
+            for file in segment.files {
+                let file = BackupFile {
+                    name: format!("{ARCHIVE_ATTACHMENT}/{}", file.name),
+                    size_bytes: file.size_bytes,
+                    blake3: hex::encode(file.hash),
+                };
+                recorded.insert(file.name.clone(), Recorded { file, is_needed });
+            }
+        }
+    }
+    Ok(recorded)
+}
