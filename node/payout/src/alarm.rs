@@ -29,7 +29,7 @@ pub enum AlarmKind {
     SettingsDiffer,
     /// The daemon serves another network.
     WrongNetwork,
-    /// Payouts are due, this node, which leads, has no wallet, and no other node has a working one.
+    /// Payouts or the settlement of a block need a wallet, and no node has a working one.
     NoWallet,
     /// The wallet is not the pool's wallet.
     WalletAddress,

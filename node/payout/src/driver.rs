@@ -7,6 +7,7 @@
 
 mod abandoned;
 mod build;
+pub(crate) mod eviction;
 mod fee;
 pub(crate) mod insight;
 mod lanes;
@@ -275,13 +276,17 @@ impl PayoutDriver {
     ) -> Result<PayoutStep, Obstacle> {
         let slot = taken.slot;
         let seen = self.lane.taken.add(&slot);
+        let obstacle = match self.ctx.chain.has_outputs() {
+            true => Obstacle::UnknownSpend { seen },
+            false => Obstacle::SlotTaken { slot, seen },
+        };
         if seen < self.ctx.config.foreign_sightings {
-            return Err(Obstacle::SlotTaken { slot, seen });
+            return Err(obstacle);
         }
         let now_ms = self.ctx.now_ms();
         self.alarms.raise(taken.kind, taken.detail.clone(), now_ms);
         if snapshot.paused.is_some() {
-            return Err(Obstacle::SlotTaken { slot, seen });
+            return Err(obstacle);
         }
         self.stop_payouts(PausePayouts {
             paused: true,

@@ -96,8 +96,12 @@ pub(crate) enum Obstacle {
     Wallet { what: &'static str, error: String },
     #[error("the wallet is not connected to a daemon")]
     WalletOffline,
-    #[error("the wallet is at topoheight {wallet}, but the daemon is at {daemon}")]
-    WalletBehind { wallet: u64, daemon: u64 },
+    #[error("the wallet is at {position} {wallet}, but the daemon is at {daemon}")]
+    WalletBehind {
+        position: &'static str,
+        wallet: u64,
+        daemon: u64,
+    },
     #[error("the wallet's address is {found}, but the pool's address is {wanted}")]
     WalletAddress { found: String, wanted: String },
     #[error("the wallet's state changed while it was being queried")]
@@ -127,14 +131,24 @@ pub(crate) enum Obstacle {
         "nonce {slot} was used by a transaction that is not in the ledger (observed {seen} times)"
     )]
     SlotTaken { slot: u64, seen: u32 },
-    #[error("{tx} was executed at topoheight {topoheight}; the stable topoheight is {stable}")]
+    #[error("an input of payout {0} was spent by another transaction, which is not stable yet")]
+    InputUnsettled(u64),
+    #[error(
+        "the wallet's funds were spent by a transaction that is not in the ledger (observed {seen} \
+         times)"
+    )]
+    UnknownSpend { seen: u32 },
+    #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
     Unstable {
         tx: String,
+        position: &'static str,
         topoheight: u64,
         stable: u64,
     },
     #[error("{0} is waiting for a block")]
     Pending(String),
+    #[error("blocks leave out {tx}, which a reorganization may have made invalid: {problem}")]
+    NotEvicted { tx: String, problem: String },
     #[error(
         "{tx} pays a fee of {}, but the base fee has risen and blocks now require {}; daemons do \
          not replace a pending transaction", .currency.amount(*.fee_atomic), .currency.amount(*.required_atomic)

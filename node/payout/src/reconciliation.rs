@@ -162,6 +162,7 @@ async fn wallet_problems(
         return Ok(Vec::new());
     }
     let behind = Obstacle::WalletBehind {
+        position: ctx.chain.coin.position_name(),
         wallet: seen,
         daemon: tip.topoheight,
     };

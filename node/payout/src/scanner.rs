@@ -165,8 +165,9 @@ impl Scanner {
         let after = self.ctx.synced_tip(&self.alarms).await?;
         if after.stable_topoheight < stretch.last {
             let (last, stable) = (stretch.last, after.stable_topoheight);
+            let position = self.ctx.chain.coin.position_name();
             let detail =
-                format!("topoheight {last} was stable, but the stable topoheight is now {stable}");
+                format!("{position} {last} was stable, but the stable {position} is now {stable}");
             return Err(Obstacle::Inconsistent(detail));
         }
         Ok(after)
@@ -241,7 +242,7 @@ impl Scanner {
             let Some(others) = reading::opinion(&**daemon, stretch).await else {
                 continue;
             };
-            let Some(detail) = reading::difference(blocks, &others, self.ctx.chain.currency) else {
+            let Some(detail) = reading::difference(blocks, &others, &self.ctx.chain) else {
                 break;
             };
             let daemon = daemon.name();

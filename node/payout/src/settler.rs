@@ -86,6 +86,7 @@ impl BlockSettler {
         if blocks.is_empty() {
             Look::default().show(&self.alarms, self.ctx.now_ms());
             self.alarms.clear(AlarmKind::CommandRefused);
+            self.alarms.clear(AlarmKind::NoWallet);
             return Ok(BlockStep::NothingMaturing);
         }
         let settings = settings.ok_or(Obstacle::NoSettings)?;
@@ -94,6 +95,7 @@ impl BlockSettler {
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let maturing = blocks.len();
         blocks.retain(|block| block.height <= before.stable_height);
+        self.check_wallet(&blocks).await?;
         let second_half = blocks
             .iter()
             .position(|block| block.number > self.after)
@@ -117,6 +119,22 @@ impl BlockSettler {
         look.show(&self.alarms, self.ctx.now_ms());
         look.problem
             .map_or(Ok(BlockStep::Maturing { blocks: maturing }), Err)
+    }
+
+    /// Fails with an alarm while blocks are due and the coin cannot recognize them without a wallet.
+    async fn check_wallet(&mut self, due: &[Block]) -> Result<(), Obstacle> {
+        if !due.is_empty()
+            && let Err(error) = self.ctx.chain.coin.prepare_settlement().await
+        {
+            let detail = format!(
+                "blocks cannot be settled: {error}; configure or start a wallet on any node"
+            );
+            self.alarms
+                .raise(AlarmKind::NoWallet, detail.clone(), self.ctx.now_ms());
+            return Err(Obstacle::PaymentUnknown(detail));
+        }
+        self.alarms.clear(AlarmKind::NoWallet);
+        Ok(())
     }
 
     /// Asks for one block between two looks at the tip. A block is orphaned only when every daemon of

@@ -6,6 +6,7 @@ pub use crate::alarm::Alarms;
 pub use crate::context::Context;
 pub use crate::control_loop::{ControlLoop, Step};
 pub use crate::driver::PayoutDriver;
+pub use crate::driver::eviction::PENDING_BLOCKS_MAX;
 pub use crate::driver::insight::Insight;
 pub use crate::scanner::Scanner;
 pub use crate::settler::BlockSettler;

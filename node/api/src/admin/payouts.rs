@@ -163,6 +163,9 @@ async fn abandon(
 fn check_nonce_gone(admin: &Admin, payout_id: u64) -> Answer<()> {
     let detail = match admin.payouts.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),
+        Some(_) if !admin.coin_id.is_default() => format!(
+            "cannot confirm that another transaction has permanently superseded payout {payout_id}"
+        ),
         Some(seen) => format!(
             "cannot confirm that another transaction has used nonce {} of payout {payout_id}: the \
              account's next nonce is {} at the chain tip and {} at the stable height",

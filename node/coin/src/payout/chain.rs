@@ -20,6 +20,16 @@ pub trait PayoutChain: Send + Sync + 'static {
     /// The address that blocks pay to and payouts are made from.
     fn pool_address(&self) -> &str;
 
+    /// What messages call a topoheight.
+    fn position_name(&self) -> &'static str {
+        "height"
+    }
+
+    /// What messages call the setting that names a wallet's daemon.
+    fn wallet_daemon_setting(&self) -> &'static str {
+        "its daemon address"
+    }
+
     /// Whether a miner's address is the pool's own in any form. Such a balance is never paid.
     fn is_pool(&self, address: &str) -> bool {
         address == self.pool_address()
@@ -45,6 +55,19 @@ pub trait PayoutChain: Send + Sync + 'static {
 
     /// Sends a signed transaction to every daemon, and returns the response with its text.
     fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>>;
+
+    /// Removes a transaction from the daemons' mempools, so that they validate it when it is sent again.
+    /// `None` if daemons drop invalid transactions by themselves. An error names a daemon that may still
+    /// have it, and the remedy.
+    fn evict(&self, _tx: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
+        None
+    }
+
+    /// Obtains what it takes from a wallet to tell which blocks pay the pool, such as a view key. An
+    /// error means that no node's wallet provides it, and names the cause.
+    fn prepare_settlement(&self) -> BoxFuture<'_, Result<(), DaemonError>> {
+        Box::pin(async { Ok(()) })
+    }
 
     /// Checks that a transaction can pay an address.
     ///

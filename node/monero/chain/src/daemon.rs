@@ -17,8 +17,9 @@ use crate::transport::Bytes;
 use crate::{ChainError, Difficulty, Failure, Hash, Network, Transport, TransportError};
 
 const CORE_BUSY: i64 = -9;
+const FLUSH_TXPOOL: &str = "flush_txpool";
 
-/// The methods and paths that [`Daemon`] calls.
+/// The other methods and paths that [`Daemon`] calls.
 const CALLS: &[&str] = &[
     "get_info",
     "get_block",
@@ -121,7 +122,12 @@ impl Daemon {
                 .filter(|name| !name.starts_with('/')),
             _ => Some(path).filter(|path| path.starts_with('/')),
         };
-        if !request.is_object() || !call.is_some_and(|call| CALLS.contains(&call)) {
+        let is_allowed = |call: &str| match call {
+            // Without an ID, it would empty the whole pool.
+            FLUSH_TXPOOL => <[Hash; 1]>::deserialize(&request["params"]["txids"]).is_ok(),
+            _ => CALLS.contains(&call),
+        };
+        if !request.is_object() || !call.is_some_and(is_allowed) {
             return Err(TransportError::NotSent(
                 "the call is not allowed".to_owned(),
             ));

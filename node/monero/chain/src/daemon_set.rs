@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
 use crate::daemon::{BlockOutcome, Info, SendOutcome};
-use crate::{Block, ChainError, Daemon, Failure, Network};
+use crate::{Block, ChainError, Daemon, Failure, Hash, Network};
 
 /// The daemons of a node, in order of preference. Clones share the members.
 #[derive(Clone)]
@@ -101,6 +101,18 @@ impl DaemonSet {
         Broadcast::run(self.statuses(), send).await
     }
 
+    /// Removes a transaction from the pools of all healthy members at once.
+    ///
+    /// # Errors
+    /// The first error, after every member has been tried.
+    pub async fn flush_transaction(&self, id: Hash) -> Result<(), ChainError> {
+        let mut calls = Vec::new();
+        for (daemon, _) in self.healthy() {
+            calls.push(async move { daemon.flush_transaction(id).await });
+        }
+        join_all(calls).await.into_iter().collect()
+    }
+
     /// Polls every member once.
     pub async fn poll(&self) {
         let members = self.statuses().into_iter();
@@ -149,7 +161,7 @@ impl DaemonSet {
 }
 
 /// What subscribers are told about.
-fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<crate::Hash>)> {
+fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<Hash>)> {
     let tip = |member: &MemberStatus| member.info.as_ref().map(|info| info.tip_hash);
     let members = members.iter();
     members

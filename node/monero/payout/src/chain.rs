@@ -9,7 +9,7 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinParams;
 use raftpool_monero_chain::daemon::{KeyImageStatus, SendOutcome};
 use raftpool_monero_chain::daemon_set::Health;
-use raftpool_monero_chain::{Address, Daemon, KeyImage};
+use raftpool_monero_chain::{Address, Daemon, Hash, KeyImage};
 
 use crate::daemon::MoneroDaemon;
 use crate::errors::daemon_error;
@@ -41,6 +41,10 @@ impl PayoutChain for MoneroChain {
         self.0.address.as_str()
     }
 
+    fn wallet_daemon_setting(&self) -> &'static str {
+        "--daemon-address"
+    }
+
     fn is_pool(&self, address: &str) -> bool {
         Address::parse(address, self.0.network).is_ok_and(|address| match self.0.view_key.get() {
             Some(key) => key.owns(&address),
@@ -67,12 +71,25 @@ impl PayoutChain for MoneroChain {
             .collect()
     }
 
+    /// Orphaning a block takes this node's own daemons, and in a cluster a second opinion. The daemons
+    /// of a node that is down leave the set, so their absence shows only in the count.
     fn missing_opinions(&self) -> Vec<(String, String)> {
-        let members = self.0.daemons.statuses().into_iter();
-        members
+        let members = self.0.daemons.statuses();
+        let mut missing: Vec<_> = members
+            .iter()
             .filter(|member| member.health != Health::Healthy)
             .map(|it| (format!("{:?}", it.daemon), format!("it {}", it.health)))
-            .collect()
+            .collect();
+        if !self.0.has_own_daemon {
+            let problem = "it has no Monero daemon of its own: configure one";
+            missing.push(("the leader".to_owned(), problem.to_owned()));
+        }
+        if members.len() < 2 {
+            let problem = "it lends no Monero daemon, and a second opinion is required";
+            let nodes = (self.0.other_nodes)().into_iter();
+            missing.extend(nodes.map(|id| (format!("node {id}"), problem.to_owned())));
+        }
+        missing
     }
 
     /// A daemon that is behind or has no peers is not healthy, and is not asked.
@@ -104,6 +121,24 @@ impl PayoutChain for MoneroChain {
                 Err(error) => (Answer::TryLater, format!("try later: {error}")),
             })
         })
+    }
+
+    /// A daemon keeps the transactions of undone blocks for a week, even those with invalid rings.
+    fn evict(&self, tx: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
+        Some(Box::pin(async move {
+            let id = Hash(tx);
+            let flushed = self.0.daemons.flush_transaction(id).await;
+            flushed.map_err(|error| {
+                daemon_error(format!(
+                    "{error}; if that daemon has --restricted-rpc, run `flush_txpool {id}` in its \
+                     console"
+                ))
+            })
+        }))
+    }
+
+    fn prepare_settlement(&self) -> BoxFuture<'_, Result<(), DaemonError>> {
+        Box::pin(async move { self.0.any_view_key().await.map(drop) })
     }
 
     fn check_payee(&self, address: &str) -> Result<(), String> {

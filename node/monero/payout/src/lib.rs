@@ -36,10 +36,17 @@ pub use raftpool_monero_chain::ViewKey;
 pub use rules::{BLOCK_STABILITY_BLOCKS, PAYOUT_STABILITY_BLOCKS};
 pub use server::WalletServer;
 
+/// Lists the IDs of the cluster's other members as of now.
+pub type OtherNodes = Arc<dyn Fn() -> Vec<u64> + Send + Sync>;
+
 /// What Monero payouts are made with.
 pub struct MoneroPayouts {
     /// The daemons, which the caller keeps polling.
     pub daemons: DaemonSet,
+    /// Whether any of them is in this node's configuration, rather than borrowed.
+    pub has_own_daemon: bool,
+    /// The cluster's other members.
+    pub other_nodes: OtherNodes,
     /// The network that all of it must be on.
     pub network: Network,
     /// The standard address that blocks pay to and payouts are made from.
@@ -59,6 +66,8 @@ impl MoneroPayouts {
     pub fn into_coin(self) -> PayoutCoin {
         let pool = Arc::new(Pool {
             daemons: self.daemons,
+            has_own_daemon: self.has_own_daemon,
+            other_nodes: self.other_nodes,
             network: self.network,
             address: self.pool_address,
             cluster: self.cluster,

@@ -6,11 +6,14 @@ use raftpool_coin::payout::{DaemonError, WalletError};
 use raftpool_ledger::Cluster;
 use raftpool_monero_chain::{Address, DaemonSet, Network, ViewKey};
 
+use crate::OtherNodes;
 use crate::errors::daemon_error;
 use crate::link::{Call, Link, READ_TIMEOUT, WalletPeers};
 
 pub(crate) struct Pool {
     pub(crate) daemons: DaemonSet,
+    pub(crate) has_own_daemon: bool,
+    pub(crate) other_nodes: OtherNodes,
     pub(crate) network: Network,
     pub(crate) address: Address,
     pub(crate) cluster: Arc<dyn Cluster>,

@@ -90,6 +90,14 @@ impl Nonces {
         Obstacle::SlotUnsettled { top, stable }
     }
 
+    /// The same for the slot of this payout.
+    pub(crate) fn unsettled_for(self, payout: &Payout) -> Obstacle {
+        match payout.inputs.is_empty() {
+            true => self.unsettled(),
+            false => Obstacle::InputUnsettled(payout.id),
+        }
+    }
+
     /// Why nothing is done while the chain has not come to a slot.
     pub(crate) fn behind(self, slot: u64) -> Obstacle {
         Obstacle::SlotBehind {

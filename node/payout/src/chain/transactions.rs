@@ -105,11 +105,7 @@ impl Chain {
             }
             let detail = match found {
                 Some(found) if found.topoheight > stable => {
-                    return Err(Obstacle::Unstable {
-                        tx,
-                        topoheight: found.topoheight,
-                        stable,
-                    });
+                    return Err(self.unstable(tx, found.topoheight, stable));
                 }
                 Some(found) if found.block_hash == execution.block_hash => continue,
                 Some(found) => format!(
@@ -123,6 +119,16 @@ impl Chain {
             return Err(Obstacle::DaemonsDisagree { daemon, detail });
         }
         Ok(())
+    }
+
+    /// Why a transaction that is executed above the stable topoheight is not final.
+    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> Obstacle {
+        Obstacle::Unstable {
+            tx,
+            position: self.coin.position_name(),
+            topoheight,
+            stable,
+        }
     }
 
     fn single_daemons(&self) -> Vec<Arc<dyn Daemon>> {

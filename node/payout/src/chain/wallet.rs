@@ -124,6 +124,7 @@ impl PoolWallet {
         }
         if seen.abs_diff(topoheight) > lag_max {
             return Err(Obstacle::WalletBehind {
+                position: self.chain.coin.position_name(),
                 wallet: seen,
                 daemon: topoheight,
             });

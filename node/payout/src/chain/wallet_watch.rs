@@ -120,7 +120,8 @@ async fn keep_online(
             if since.elapsed() >= OFFLINE_MAX {
                 let detail = format!(
                     "the wallet is offline and cannot be reconnected: start its daemon, or set \
-                     wallet.daemon_urls to a daemon that the wallet can reach ({})",
+                     {} to a daemon that the wallet can reach ({})",
+                    ctx.chain.coin.wallet_daemon_setting(),
                     error.message
                 );
                 alarms.raise(AlarmKind::WalletUnusable, detail, ctx.now_ms());

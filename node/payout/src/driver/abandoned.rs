@@ -58,11 +58,7 @@ impl PayoutDriver {
         let (payout_id, tx_hash) = (payout.id, payout.variants[variant].tx_hash);
         let (tx, topoheight) = (hex::encode(tx_hash), execution.topoheight);
         if topoheight > stable {
-            return Err(Obstacle::Unstable {
-                tx,
-                topoheight,
-                stable,
-            });
+            return Err(self.ctx.chain.unstable(tx, topoheight, stable));
         }
         if !snapshot.has_corrections {
             let obstacle = Obstacle::AbandonedExecuted { payout_id, tx };

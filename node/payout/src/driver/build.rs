@@ -53,7 +53,7 @@ impl PayoutDriver {
                 .await;
         }
         if !slot.is_free() {
-            return Err(nonces.unsettled());
+            return Err(nonces.unsettled_for(payout));
         }
         self.lane.taken.forget(&payout.nonce);
         self.alarms.clear(AlarmKind::ForeignSpend);

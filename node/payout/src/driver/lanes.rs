@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::PayoutDriver;
 use super::build::Builds;
+use super::eviction::Pending;
 use super::sent::SentLog;
 use super::snapshot::LedgerSnapshot;
 use super::standstill::Standstill;
@@ -47,6 +48,8 @@ pub(super) struct Lane {
     pub(super) builds: Builds,
     /// What was sent, and what came back.
     pub(super) sent: SentLog,
+    /// The transaction that was last seen in a mempool.
+    pub(super) pending: Option<Pending>,
     /// Looks at which a slot was found used by somebody else.
     pub(super) taken: Sightings<u64>,
     /// Nothing new before this moment, and why.
@@ -66,6 +69,7 @@ impl Lane {
         Self {
             builds: Builds::default(),
             sent: SentLog::default(),
+            pending: None,
             taken: Sightings::new(ctx.config.sighting_gap),
             retry: None,
             slot: None,

@@ -71,15 +71,12 @@ impl PayoutDriver {
                 topoheight,
             } => {
                 self.clear_obstructions();
-                Err(Obstacle::Unstable {
-                    tx: hash(variant),
-                    topoheight,
-                    stable,
-                })
+                Err(self.ctx.chain.unstable(hash(variant), topoheight, stable))
             }
             Decision::AwaitExecution { variant } => {
                 self.clear_obstructions();
-                Err(self.why_pending(payout, variant).await)
+                self.await_execution(snapshot, payout, variant, look.topoheight)
+                    .await
             }
             Decision::Send { variant, exhausted } => {
                 self.check_not_paused(snapshot)?;
@@ -112,8 +109,12 @@ impl PayoutDriver {
                 self.note_used_by_another(payout.nonce);
                 step
             }
-            Decision::SlotTakenUnstable => Err(look.nonces.unsettled()),
+            Decision::SlotTakenUnstable => Err(look.nonces.unsettled_for(payout)),
             Decision::SlotBehind => Err(look.nonces.behind(payout.nonce)),
+            // The two states of an anchor come from one reading, so they cannot contradict each other.
+            Decision::Inconsistent(_) if !payout.inputs.is_empty() => Err(Obstacle::Inconsistent(
+                "the transaction is executed and stable, but its input is still unspent".to_owned(),
+            )),
             Decision::Inconsistent(what) => Err(Obstacle::Inconsistent(what.to_owned())),
         }
     }
@@ -182,7 +183,11 @@ impl PayoutDriver {
     }
 
     /// The row's bytes, as they were committed, to all daemons.
-    async fn send(&mut self, payout: &Payout, variant: usize) -> Result<PayoutStep, Obstacle> {
+    pub(super) async fn send(
+        &mut self,
+        payout: &Payout,
+        variant: usize,
+    ) -> Result<PayoutStep, Obstacle> {
         let stored = &payout.variants[variant];
         self.ctx.at(PayoutPoint::BeforeSend);
         let (answer, text) = self.ctx.chain.submit(&stored.tx).await;
@@ -288,9 +293,13 @@ impl PayoutDriver {
         if self.lane.sent.conflicts() < self.ctx.config.refusals_max {
             return self.alarms.clear(AlarmKind::NonceContested);
         }
+        let slot = match payout.inputs.is_empty() {
+            true => format!("nonce {}", payout.nonce),
+            false => "an input".to_owned(),
+        };
         let detail = format!(
-            "payout {}: nonce {} is claimed by another pending transaction: {answer}",
-            payout.id, payout.nonce
+            "payout {}: {slot} is claimed by another pending transaction: {answer}",
+            payout.id
         );
         self.alarms
             .raise(AlarmKind::NonceContested, detail, self.ctx.now_ms());

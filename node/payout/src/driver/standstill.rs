@@ -61,9 +61,9 @@ impl Standstill {
             // Without an open payout, there is no change that would unlock.
             Err(Obstacle::FundsLocked) if !is_any_open => Some(Place::default()),
             Err(obstacle) if obstacle.is_rest() => None,
-            Err(Obstacle::Pending(_) | Obstacle::Underpriced { .. }) => {
-                Some(place(Step::Pending, 0))
-            }
+            Err(
+                Obstacle::Pending(_) | Obstacle::Underpriced { .. } | Obstacle::NotEvicted { .. },
+            ) => Some(place(Step::Pending, 0)),
             Err(Obstacle::Unstable { stable, .. }) => Some(place(Step::Executed, *stable)),
             // It says nothing of how far the payout is.
             Err(_) => Some(Place::default()),

@@ -1,9 +1,8 @@
 //! Reading a stretch of the chain's order.
 
 use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
-use raftpool_ledger::coin::Currency;
 
-use crate::chain::Tip;
+use crate::chain::{Chain, Tip};
 use crate::obstacle::Obstacle;
 
 /// Blocks that follow each other in the chain's order.
@@ -84,14 +83,15 @@ pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec
 pub(super) fn difference(
     ours: &[ChainBlock],
     others: &[ChainBlock],
-    currency: Currency,
+    chain: &Chain,
 ) -> Option<String> {
+    let (currency, position) = (chain.currency, chain.coin.position_name());
     let facts = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
     let mut pairs = ours.iter().zip(others);
     let (one, other) = pairs.find(|(one, other)| facts(one) != facts(other))?;
     Some(match (one.ordered, other.ordered) {
         (Some(ordered), _) if one.hash != other.hash => format!(
-            "the block at topoheight {} is {}, not {}",
+            "the block at {position} {} is {}, not {}",
             ordered.topoheight,
             hex::encode(other.hash),
             hex::encode(one.hash)

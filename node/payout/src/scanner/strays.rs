@@ -93,9 +93,10 @@ impl Scanner {
     /// decide, who asks every daemon.
     async fn reopen(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
         let (hash, topoheight) = (hex::encode(paid.hash), paid.topoheight);
+        let position = self.ctx.chain.coin.position_name();
         let body = Body::ReopenBlock(ReopenBlock {
             hash: paid.hash.to_vec(),
-            reason: format!("ordered at topoheight {topoheight} after being orphaned"),
+            reason: format!("ordered at {position} {topoheight} after being orphaned"),
         });
         let (before, after) = (PayoutPoint::BeforeReopen, PayoutPoint::AfterReopen);
         self.propose(Proposal {

@@ -42,8 +42,10 @@ pub(super) struct State {
     built: Vec<Tx>,
     pub(super) mempool: Vec<Tx>,
     pub(super) executed: Vec<(Tx, u64)>,
-    /// Daemons reject these transactions.
+    /// Daemons reject these transactions. One that is already in the mempool stays there.
     pub(super) rejected: BTreeSet<[u8; 32]>,
+    /// The daemon denies evictions.
+    pub(super) is_restricted: bool,
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
@@ -126,9 +128,11 @@ impl State {
 
     pub(super) fn mine(&mut self, blocks: u64) {
         let is_left_out = |tx: &Tx| {
-            tx.transfers
-                .iter()
-                .any(|it| Some(&it.0) == self.censored.as_ref())
+            self.rejected.contains(&tx.hash)
+                || tx
+                    .transfers
+                    .iter()
+                    .any(|it| Some(&it.0) == self.censored.as_ref())
         };
         let (left, mined): (Vec<_>, Vec<_>) = self.mempool.drain(..).partition(is_left_out);
         self.mempool = left;
@@ -248,6 +252,19 @@ impl PayoutChain for Fake {
 
     fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
         self.with(|state| (state.submit(tx.try_into().unwrap()), "response".into()))
+    }
+
+    fn evict(&self, hash: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
+        let mut state = self.0.lock();
+        if state.is_restricted {
+            let error = DaemonError {
+                message: "the daemon is restricted".into(),
+                is_rejection: false,
+            };
+            return Some(Box::pin(std::future::ready(Err(error))));
+        }
+        state.mempool.retain(|tx| tx.hash != hash);
+        Some(Box::pin(std::future::ready(Ok(()))))
     }
 
     fn check_payee(&self, _: &str) -> Result<(), String> {

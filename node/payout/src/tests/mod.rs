@@ -3,5 +3,6 @@
 
 mod chain;
 mod concurrent;
+mod eviction;
 mod recovery;
 mod world;

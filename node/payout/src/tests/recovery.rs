@@ -175,3 +175,33 @@ async fn an_unknown_transaction_stops_the_next_reservation() {
     world.run(&mut leader, 2 * STABILITY).await;
     world.check_paid_once();
 }
+
+#[tokio::test]
+async fn messages_about_a_foreign_spend_mention_no_nonce_and_no_topoheight() {
+    let world = World::owing(6);
+    let mut leader = world.leader(None);
+    leader.work().await;
+    let anchor = world.open()[0].inputs[0];
+    world.chain().mempool.retain(|tx| tx.inputs[0] != anchor);
+    let theft = world.chain().build(vec![anchor], Vec::new()).unwrap();
+    world.chain().submit(theft.hash);
+    let mut text = String::new();
+    for _ in 0..2 * STABILITY {
+        for _ in 0..5 {
+            text += &leader.driver.step().await.to_string();
+            text += &leader.alarm_details().concat();
+        }
+        world.chain().mine(1);
+    }
+    for expected in [
+        "an input is claimed by another pending transaction",
+        "another transaction, which is not stable yet",
+        "a transaction that is not in the ledger",
+    ] {
+        assert!(text.contains(expected), "{expected}: {text}");
+    }
+    assert!(
+        !text.contains("nonce") && !text.contains("topoheight"),
+        "{text}"
+    );
+}

@@ -47,6 +47,10 @@ impl Leader {
         self.alarms.list().iter().map(|alarm| alarm.kind).collect()
     }
 
+    pub(super) fn alarm_details(&self) -> Vec<String> {
+        Vec::from_iter(self.alarms.list().into_iter().map(|alarm| alarm.detail))
+    }
+
     /// Does all that can be done without a new block.
     pub(super) async fn work(&mut self) {
         for _ in 0..30 {

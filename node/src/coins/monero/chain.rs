@@ -146,8 +146,11 @@ impl Chain for MoneroChain {
             ..self.timing.to_config()
         };
         let peers: Arc<dyn WalletPeers> = Arc::new(PeerWallets(self.peers.clone()));
+        let members = peers.clone();
         let coin = MoneroPayouts {
             daemons: self.daemons.clone(),
+            has_own_daemon: !self.own.is_empty(),
+            other_nodes: Arc::new(move || members.other_members()),
             network: self.network,
             pool_address: self.pool_address.clone(),
             cluster: parts.cluster.clone(),

@@ -46,6 +46,14 @@ impl PayoutChain for XelisChain {
         self.pool_address.as_str()
     }
 
+    fn position_name(&self) -> &'static str {
+        "topoheight"
+    }
+
+    fn wallet_daemon_setting(&self) -> &'static str {
+        "wallet.daemon_urls"
+    }
+
     fn unverified_fees_max_atomic(&self) -> u64 {
         FEES_OF_ONE_DAEMON_MAX_ATOMIC
     }

@@ -2,10 +2,10 @@
 
 use monero::blockdata::transaction::{TransactionPrefix, TxIn};
 use monero::consensus::encode::deserialize_partial;
-use serde::Deserialize;
+use serde::{Deserialize, de::IgnoredAny};
 use serde_json::json;
 
-use super::Daemon;
+use super::{Daemon, FLUSH_TXPOOL};
 use crate::{ChainError, Hash, KeyImage};
 
 const GET_TRANSACTIONS: &str = "/get_transactions";
@@ -151,6 +151,13 @@ impl Daemon {
             true => SendOutcome::AlreadyKnown,
             false => SendOutcome::Accepted,
         })
+    }
+
+    /// Removes a transaction from the pool, if it is there. The daemon validates it if it is sent again.
+    /// A daemon with `--restricted-rpc` does not have this call.
+    pub async fn flush_transaction(&self, id: Hash) -> Result<(), ChainError> {
+        let flushed = self.call::<IgnoredAny>(FLUSH_TXPOOL, json!({"txids": [id]}));
+        flushed.await.map(drop)
     }
 
     /// The status of each transaction, in the order of `ids`.

@@ -157,14 +157,6 @@ impl RegtestDaemon {
         wait_for(&format!("block {height}"), header).await.map(drop)
     }
 
-    /// Removes all transactions from the pool, as if they had never been sent.
-    pub async fn flush_pool(&self) -> Result<(), RegtestError> {
-        self.client
-            .call::<IgnoredAny>("flush_txpool", json!({}))
-            .await?;
-        Ok(())
-    }
-
     pub(super) fn port(&self) -> u16 {
         self.process.port
     }

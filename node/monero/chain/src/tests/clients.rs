@@ -157,13 +157,21 @@ async fn transactions_are_judged_by_flags_and_state() {
 
 #[tokio::test]
 async fn only_the_clients_own_calls_are_forwarded() {
-    let daemon = daemon(&["01/1", "12/1"]);
+    let daemon = daemon(&["01/1", "12/1", "01/1"]);
     for (path, body) in [
         ("/stop_daemon", "{}"),
         ("get_info", "{}"),
         (
             "/json_rpc",
             r#"{"method":"get_info","method":"flush_txpool"}"#,
+        ),
+        (
+            "/json_rpc",
+            r#"{"method":"flush_txpool","params":{"txids":[]}}"#,
+        ),
+        (
+            "/json_rpc",
+            r#"{"method":"flush_txpool","params":{"txids":[7]}}"#,
         ),
         ("/json_rpc", "["),
     ] {
@@ -179,6 +187,10 @@ async fn only_the_clients_own_calls_are_forwarded() {
             .is_ok()
     );
     assert!(daemon.forward("/get_transactions", b"{}").await.is_ok());
+    let flush =
+        serde_json::json!({"method": "flush_txpool", "params": {"txids": ["07".repeat(32)]}});
+    let flush = flush.to_string();
+    assert!(daemon.forward("/json_rpc", flush.as_bytes()).await.is_ok());
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{Script, response};
 use crate::daemon::SendOutcome;
 use crate::daemon_set::Health;
-use crate::{Daemon, DaemonSet, Failure, Network, TransportError};
+use crate::{Daemon, DaemonSet, Failure, Hash, Network, TransportError};
 
 fn info(changes: Value) -> Value {
     let mut info = response("01/1");
@@ -109,4 +109,18 @@ async fn an_unknown_outcome_beats_a_rejection() {
         Ok(SendOutcome::DoubleSpend)
     );
     assert_eq!(send(["down", "06/4", "16/9"]).await, Err(false));
+}
+
+#[tokio::test]
+async fn a_restricted_daemon_does_not_keep_the_others_from_flushing_a_transaction() {
+    let denied = json!({"error": {"code": -32601, "message": "Method not found"}});
+    let flushed = json!({"result": {"status": "OK"}});
+    let scripts = [("restricted", denied), ("open", flushed)]
+        .map(|(name, response)| Script::new(name, [info(json!({})), response]));
+    let set = polled(&scripts).await;
+    let error = set.flush_transaction(Hash([7; 32])).await.unwrap_err();
+    assert_eq!(error.endpoint, "daemon restricted");
+    let request = scripts[1].requests.lock().pop().unwrap();
+    assert_eq!(request["method"], "flush_txpool");
+    assert_eq!(request["params"], json!({"txids": ["07".repeat(32)]}));
 }

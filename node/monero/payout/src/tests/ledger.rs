@@ -6,12 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Scheme, Settings, Share};
+use raftpool_ledger::command::{
+    AddCoin, Command, HoldAddress, PausePayouts, Scheme, Settings, Share,
+};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, finalize_version, record_block, sample_settings, sample_share,
-    settle_block,
+    MemoryCluster, change_settings, credit_shares, finalize_version, record_block, sample_settings,
+    sample_share, settle_block,
 };
 use raftpool_ledger::view::{LedgerView, Payout};
+use raftpool_ledger::weights::MINERS_PER_STEP;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use raftpool_monero_chain::{Address, PAYEES_MAX, coin};
 
@@ -68,12 +71,15 @@ impl Ledger {
     }
 
     pub(super) fn done(&self, body: Body) {
+        assert_eq!(self.propose(body), Outcome::Done);
+    }
+
+    fn propose(&self, body: Body) -> Outcome {
         let command = Command {
             coin: coin().params.id.field(),
             ..compose("test", self.now_ms(), body)
         };
-        let committed = self.memory.propose_now(command).unwrap();
-        assert_eq!(committed.outcome, Outcome::Done);
+        self.memory.propose_now(command).unwrap().outcome
     }
 
     pub(super) fn view<T: Send>(
@@ -97,6 +103,16 @@ impl Ledger {
         self.done(record_block(hash, height, share));
     }
 
+    /// Records a block with equal shares of more miners than one command credits, and returns them.
+    pub(super) fn record_shared(&self, hash: [u8; 32], height: u64) -> Vec<String> {
+        let miners = Vec::from_iter((0..=MINERS_PER_STEP).map(|number| format!("miner{number}")));
+        let share = |miner: &String| sample_share(miner, 1, 1_000_000);
+        let outcome = self.propose(credit_shares(1, miners[1..].iter().map(share).collect()));
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+        self.done(record_block(hash, height, share(&miners[0])));
+        miners
+    }
+
     /// Adds to a balance by a block that is settled at once, and is on no chain.
     pub(super) fn credit(&self, miner: &Address, amount_atomic: u64) {
         let mut hash = [0xff; 32];
@@ -111,6 +127,20 @@ impl Ledger {
             reason: "test".into(),
             ..PausePayouts::default()
         }));
+    }
+
+    pub(super) fn hold(&self, miner: &Address, is_held: bool) {
+        self.done(Body::HoldAddress(HoldAddress {
+            miner: miner.to_string(),
+            is_held,
+            reason: "test".into(),
+        }));
+    }
+
+    pub(super) fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
+        let mut settings = self.view(|view| view.settings()).unwrap();
+        change(&mut settings);
+        self.done(change_settings(settings));
     }
 
     pub(super) fn begin_next_round(&self) {

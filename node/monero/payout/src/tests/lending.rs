@@ -125,6 +125,8 @@ async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
         let response = json!({"id": id, "blob": blob, "key": key, "height": 80});
         let payouts = MoneroPayouts {
             daemons: DaemonSet::new(Network::Regtest, Vec::new()),
+            has_own_daemon: false,
+            other_nodes: Arc::new(Vec::new),
             network: Network::Regtest,
             pool_address: pool.clone(),
             cluster: ledger.cluster(),

@@ -4,6 +4,7 @@ mod ledger;
 mod lending;
 mod real;
 mod rules;
+mod settlement;
 mod throughput;
 mod world;
 

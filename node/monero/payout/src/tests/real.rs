@@ -1,55 +1,85 @@
 //! Settlement and payouts with the real `monerod` and `monero-wallet-rpc`.
 
 use anyhow::Result;
-use raftpool_ledger::view::BlockStatus;
+use raftpool_ledger::command::{OrphanBlock, command::Body};
+use raftpool_ledger::view::{BlockStatus, PayoutStatus};
 use raftpool_monero_chain::Hash;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, integrated_address};
+use raftpool_monero_chain::wallet::{Payee, Priority};
+use raftpool_payout::testing::PENDING_BLOCKS_MAX;
 use raftpool_payout::{AlarmKind, PayoutPoint};
 
 use super::XMR;
 use super::world::World;
 use crate::PAYOUT_STABILITY_BLOCKS;
 
-/// The points that these tests do not reach. None of their steps calls a Monero wallet.
-const NOT_MET: [&str; 5] = ["release", "pause", "distribute", "reopen", "credit"];
-
+/// Monero can reach every point, so a new one fails this test until one of its stages meets it.
 #[tokio::test]
 async fn leaders_that_die_at_each_point_settle_blocks_and_pay_each_kind_of_address_once()
 -> Result<()> {
     let mut world = World::start().await?;
-    let is_met = |point: &PayoutPoint| !NOT_MET.iter().any(|it| point.as_str().ends_with(*it));
-    let points = PayoutPoint::ALL.iter().copied().filter(is_met);
-    world.kills.lock().extend(points);
+    world.kills.lock().extend(PayoutPoint::ALL);
+    settle_blocks(&mut world).await?;
+    pay_each_kind_of_address(&mut world).await?;
+    cancel_a_payout_and_pause_for_an_unknown_spend(&mut world).await?;
+    credit_a_fee_recipient(&mut world).await?;
+    let is_done = async |world: &World| Ok(world.kills.lock().is_empty());
+    world.wait("a death at every point", is_done).await?;
+    assert!(world.ledger.view(|view| view.verify()).is_empty());
+    Ok(())
+}
+
+async fn settle_blocks(world: &mut World) -> Result<()> {
     world.ledger.pause(true);
     let (pool, standard) = (world.pool.address().clone(), world.payees.address().clone());
     let integrated = integrated_address(&standard, 7);
     let found = world.find_block(&pool, &standard).await?;
+    world.ledger.done(Body::OrphanBlock(OrphanBlock {
+        hash: found.to_vec(),
+        reason: "by mistake".into(),
+        keeps_weights: true,
+        is_manual: false,
+    }));
     world.find_block(&pool, &integrated).await?;
     let foreign = world.find_block(&regtest::address(0), &standard).await?;
     world.find_block(&pool, &standard).await?;
     world.chain.reorganize(1, &regtest::address(0)).await?;
     world.ledger.record([7; 32], 5, &standard);
-    // These are not recorded.
+    // Only the last of these is recorded. Its parts are below the payout threshold.
     world.chain.generate(6, &pool).await?;
+    let shared = world.chain.client().tip().await?;
+    let miners = world.ledger.record_shared(shared.hash.0, shared.height);
     world.mine(BLOCKS_FOR_RINGS - 6).await?;
     let is_done = async |world: &World| {
         let ledger = &world.ledger;
         let (maturing, strays) = ledger.view(|it| Ok((it.blocks_maturing()?, it.stray_blocks()?)));
+        let is_distributed = ledger.view(|it| it.blocks_undistributed()).is_empty();
         let alarms = world.service().status().alarms;
         let is_alarmed = alarms.iter().any(|it| it.kind == AlarmKind::ForeignMiner);
         let is_only_foreign = maturing.len() == 1 && maturing[0].hash == foreign;
-        Ok(is_only_foreign && strays.len() == 6 && is_alarmed)
+        Ok(is_only_foreign && strays.len() == 5 && is_distributed && is_alarmed)
     };
-    let what = "2 settled, 2 orphaned, 1 foreign and 6 stray blocks";
+    let what = "3 settled, 2 orphaned, 1 foreign and 5 stray blocks";
     world.wait(what, is_done).await?;
     let reward = world.chain.client().header_by_hash(Hash(found)).await?;
     let block = world.ledger.view(|view| view.block(&found)).unwrap();
+    assert!(block.is_reopened);
     assert!(
         matches!(block.status, BlockStatus::Settled { amount_atomic, .. }
             if amount_atomic == reward.reward_atomic),
         "{block:?}"
     );
+    // The fee is 1 %.
+    let part = (shared.reward_atomic - shared.reward_atomic / 100) / miners.len() as u64;
+    for address in &miners {
+        let miner = world.ledger.view(|view| view.miner(address)).unwrap();
+        assert!(miner.balance_atomic.abs_diff(part) <= 1, "{miner:?}");
+    }
+    Ok(())
+}
 
+async fn pay_each_kind_of_address(world: &mut World) -> Result<()> {
+    let pool = world.pool.address().clone();
     for _ in 0..16 {
         let subaddress = world.payees.create_subaddress().await?;
         world.ledger.credit(&subaddress, XMR);
@@ -70,8 +100,57 @@ async fn leaders_that_die_at_each_point_settle_blocks_and_pay_each_kind_of_addre
         let samples = world.ledger.view(|view| view.network_samples());
         Ok(samples.iter().any(|sample| sample.fees_atomic == fees))
     };
-    world.wait("a sample with the fees", is_sampled).await?;
-    assert!(world.kills.lock().is_empty(), "{:?}", world.kills.lock());
+    world.wait("a sample with the fees", is_sampled).await
+}
+
+async fn cancel_a_payout_and_pause_for_an_unknown_spend(world: &mut World) -> Result<()> {
+    let (payee, ledger) = (regtest::address(1), world.ledger.clone());
+    // The payout stays unsigned while it waits for an approval.
+    ledger.change_settings(|settings| settings.payout_approval_above_atomic = Some(1));
+    ledger.credit(&payee, XMR);
+    ledger.begin_next_round();
+    let is_open = async |world: &World| Ok(!world.ledger.open().is_empty());
+    world.wait("a reservation", is_open).await?;
+    let id = ledger.open()[0].id;
+    ledger.hold(&payee, true);
+    let is_closed = async |world: &World| Ok(world.ledger.open().is_empty());
+    world.wait("a cancellation", is_closed).await?;
+    let payout = ledger.view(|view| view.payout(id)).unwrap();
+    assert!(matches!(payout.status, PayoutStatus::Released { .. }));
+
+    let transfer = Payee {
+        address: regtest::address(2),
+        amount_atomic: XMR,
+    };
+    let wallet = world.pool.client();
+    let spend = wallet.build_transaction(&[transfer], Priority::Low).await?;
+    let daemon = world.chain.client();
+    daemon.send_raw_transaction(&spend.blob).await?;
+    world.chain.wait_until_relayed(spend.id).await?;
+    world.mine(1).await?;
+    ledger.hold(&payee, false);
+    let pause_reason = || ledger.view(|view| view.payouts_paused());
+    let is_paused = async |_: &World| Ok(pause_reason().is_some());
+    world.wait("a pause", is_paused).await?;
+    assert!(pause_reason().unwrap().contains(&spend.id.to_string()));
+    assert_eq!(ledger.view(|view| view.next_payout_id()), id + 1);
+    let miner = ledger.view(|view| view.miner(payee.as_str())).unwrap();
+    assert_eq!((miner.balance_atomic, miner.in_flight_atomic), (XMR, 0));
+    Ok(())
+}
+
+async fn credit_a_fee_recipient(world: &mut World) -> Result<()> {
+    let (recipient, ledger) = (regtest::address(3).to_string(), world.ledger.clone());
+    let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
+    ledger.change_settings(|settings| {
+        settings
+            .fee_recipients_bps
+            .insert(recipient.clone(), 10_000);
+    });
+    let miner = || ledger.view(|view| view.miner(&recipient));
+    let is_credited = async |_: &World| Ok(miner().is_some());
+    world.wait("the fees to be credited", is_credited).await?;
+    assert_eq!(miner().unwrap().balance_atomic, fees_atomic);
     Ok(())
 }
 
@@ -104,8 +183,18 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
 
     world.stop_leader().await;
     world.chain.reorganize(19, &other).await?;
-    // A daemon keeps undone transactions for a week, even invalid ones.
-    world.chain.flush_pool().await?;
+    // Both transactions are back in the daemon's pool, although only the first is still valid.
+    let is_pending = async |world: &World| {
+        let last = world.service().status().payouts;
+        Ok(last.is_some_and(|it| it.step.to_string().ends_with("is waiting for a block")))
+    };
+    world.wait("the leader to see them", is_pending).await?;
+    // Empty blocks, so that the valid one is evicted too.
+    for _ in 0..PENDING_BLOCKS_MAX {
+        world.chain.reorganize(0, &other).await?;
+    }
+    let is_replaced = async |world: &World| Ok(world.ledger.open()[1].variants.len() > 1);
+    world.wait("a replacement", is_replaced).await?;
     world.wait_until_sent().await?;
     let after = world.ledger.open();
     let variants = Vec::from_iter(after.iter().map(|payout| payout.variants.len()));

@@ -141,6 +141,8 @@ impl World {
         let borrows = term % 2 == 1;
         let payouts = MoneroPayouts {
             daemons: self.daemons.clone(),
+            has_own_daemon: true,
+            other_nodes: Arc::new(Vec::new),
             network: Network::Regtest,
             pool_address: self.pool.address().clone(),
             cluster: self.ledger.cluster(),

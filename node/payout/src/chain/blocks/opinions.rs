@@ -47,8 +47,9 @@ impl Chain {
                     topoheight,
                     ..
                 } => format!(
-                    "it pays {} at topoheight {topoheight}",
-                    self.currency.amount(amount_atomic)
+                    "it pays {} at {} {topoheight}",
+                    self.currency.amount(amount_atomic),
+                    self.coin.position_name()
                 ),
                 BlockFate::Orphan { reason } => format!("it is {reason}"),
                 BlockFate::ForeignMiner { miner } => format!("it pays {miner}"),

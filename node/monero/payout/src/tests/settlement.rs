@@ -1,0 +1,148 @@
+//! What settling and orphaning a block need: a wallet, and enough daemons.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_monero_chain::regtest::address;
+use raftpool_monero_chain::transport::Bytes;
+use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, Transport, TransportError};
+use raftpool_payout::testing::{Alarms, BlockSettler, Context, ControlLoop, alarms_of};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutParts};
+use serde_json::{Value, json};
+
+use super::ledger::Ledger;
+use crate::link::Response;
+use crate::{MoneroPayouts, WalletPeers};
+
+/// A daemon that has every block outside its main chain.
+struct Orphaning(String);
+
+impl Transport for Orphaning {
+    fn name(&self) -> &str {
+        &self.0
+    }
+
+    fn post<'a>(&'a self, _: &'a str, _: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        let hash = "07".repeat(32);
+        let header = json!({
+            "hash": hash, "height": 5, "prev_hash": hash, "major_version": 16, "timestamp": 0,
+            "wide_difficulty": "0x1", "reward": 1, "miner_tx_hash": hash, "num_txes": 0,
+            "depth": 0, "orphan_status": true,
+        });
+        let response = json!({"result": {
+            "status": "OK", "nettype": "fakechain", "height": 200, "wide_difficulty": "0x1",
+            "top_block_hash": hash, "synchronized": true, "block_header": header,
+            "incoming_connections_count": 0, "outgoing_connections_count": 0,
+        }});
+        Box::pin(async move { Ok(Bytes::from(response.to_string())) })
+    }
+}
+
+/// Node 2, whose wallet provides this view key.
+struct Peer(Mutex<Option<Value>>);
+
+impl WalletPeers for Peer {
+    fn other_members(&self) -> Vec<u64> {
+        vec![2]
+    }
+
+    fn ask(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        let key = self.0.lock().clone();
+        let response = key.map(|key| serde_json::to_vec(&Response::Done(key)).unwrap());
+        Box::pin(async move { response.ok_or_else(|| "this node has no wallet".to_owned()) })
+    }
+}
+
+/// A leader without a wallet, and a block that the chain has lost.
+struct Leader {
+    ledger: Arc<Ledger>,
+    peer: Arc<Peer>,
+    settler: BlockSettler,
+    alarms: Arc<Alarms>,
+}
+
+impl Leader {
+    async fn new(own: usize, borrowed: usize, nodes: u64) -> Self {
+        let data = include_str!("../../../chain/testdata/payments.json");
+        let data: Value = serde_json::from_str(data).unwrap();
+        let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
+        let ledger = Ledger::new(&pool);
+        ledger.record([7; 32], 5, &address(1));
+        let daemon = |number: usize| Daemon::new(Arc::new(Orphaning(number.to_string())));
+        let daemons = DaemonSet::new(Network::Regtest, (0..own + borrowed).map(daemon).collect());
+        daemons.poll().await;
+        let peer = Arc::new(Peer(Mutex::new(Some(data["view_key"].clone()))));
+        let payouts = MoneroPayouts {
+            daemons,
+            has_own_daemon: own > 0,
+            other_nodes: Arc::new(move || Vec::from_iter(2..=nodes)),
+            network: Network::Regtest,
+            pool_address: pool,
+            cluster: ledger.cluster(),
+            wallet: None,
+            peers: Some(peer.clone()),
+            view_key: None,
+        };
+        let parts = PayoutParts {
+            cluster: ledger.cluster(),
+            clock: ledger.clone(),
+            coin: payouts.into_coin(),
+            registry: prometheus::Registry::new(),
+            step_hook: None,
+        };
+        let config = PayoutConfig {
+            sighting_gap: Duration::ZERO,
+            ..PayoutConfig::default()
+        };
+        let ctx = Arc::new(Context::new(config, parts).unwrap());
+        let alarms = Arc::new(alarms_of("blocks", &ctx));
+        Self {
+            ledger,
+            peer,
+            settler: BlockSettler::new(ctx, alarms.clone()),
+            alarms,
+        }
+    }
+
+    /// Works, and checks that the block waits with this alarm, or is orphaned without any.
+    async fn check(&mut self, expected: Option<(AlarmKind, &str)>) {
+        for _ in 0..5 {
+            self.settler.step().await;
+        }
+        let (step, alarms) = (self.settler.step().await, self.alarms.list());
+        let orphaned = self.ledger.view(|view| view.totals()).blocks_orphaned;
+        assert_eq!(orphaned, u64::from(expected.is_none()), "{step}");
+        match (expected, &alarms[..]) {
+            (None, []) => {}
+            (Some((kind, text)), [alarm]) if alarm.kind == kind && alarm.detail.contains(text) => {}
+            _ => panic!("expected {expected:?}, but: {step}, {alarms:?}"),
+        }
+    }
+}
+
+#[tokio::test]
+async fn orphaning_takes_an_own_daemon_and_in_a_cluster_a_second_one() {
+    for (own, borrowed, nodes, problem) in [
+        (1, 0, 1, None),
+        (1, 1, 3, None),
+        (2, 0, 3, None),
+        (1, 0, 3, Some("a second opinion is required")),
+        (0, 2, 3, Some("no Monero daemon of its own")),
+    ] {
+        let mut leader = Leader::new(own, borrowed, nodes).await;
+        let alarm = problem.map(|text| (AlarmKind::DaemonMissing, text));
+        leader.check(alarm).await;
+    }
+}
+
+#[tokio::test]
+async fn a_block_that_waits_for_the_view_key_raises_an_alarm_until_a_wallet_provides_it() {
+    let mut leader = Leader::new(1, 1, 2).await;
+    let key = leader.peer.0.lock().take();
+    let cause = "view key: the wallet of node 2: this node has no wallet";
+    leader.check(Some((AlarmKind::NoWallet, cause))).await;
+    *leader.peer.0.lock() = key;
+    leader.check(None).await;
+}

@@ -1,0 +1,70 @@
+//! Has the daemons validate a transaction again when blocks keep leaving it out.
+//!
+//! Some daemons keep a transaction that a reorganization has invalidated, report it as pending, and reject
+//! any other with its slot. Once it is evicted and sent again, a valid one is pending as before, and an
+//! invalid one is rejected, which leads to a new variant. Both have the same slot, so it does not matter
+//! for promise P3 who else still has the old one.
+
+use raftpool_ledger::view::Payout;
+
+use super::PayoutDriver;
+use crate::driver::snapshot::LedgerSnapshot;
+use crate::obstacle::Obstacle;
+use crate::status::PayoutStep;
+
+/// The blocks after which a pending transaction is evicted, and between two evictions.
+pub const PENDING_BLOCKS_MAX: u64 = 5;
+
+/// A transaction that was seen pending. It outlasts an execution, so that a transaction that returns to
+/// the mempool after a deep reorganization is evicted at once.
+pub(super) struct Pending {
+    tx: [u8; 32],
+    /// The topoheight at which it was first seen, or last evicted.
+    since: u64,
+    /// Why the last eviction failed.
+    problem: Option<String>,
+}
+
+impl PayoutDriver {
+    pub(super) async fn await_execution(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        payout: &Payout,
+        variant: usize,
+        topoheight: u64,
+    ) -> Result<PayoutStep, Obstacle> {
+        let tx = payout.variants[variant].tx_hash;
+        let seen_now = |problem| Pending {
+            tx,
+            since: topoheight,
+            problem,
+        };
+        let known = self.lane.pending.take().filter(|pending| pending.tx == tx);
+        let pending = known.unwrap_or_else(|| seen_now(None));
+        let is_overdue = topoheight.saturating_sub(pending.since) >= PENDING_BLOCKS_MAX;
+        let coin = self.ctx.chain.coin.clone();
+        // While payouts are paused, it could not be sent again.
+        if is_overdue
+            && snapshot.paused.is_none()
+            && let Some(eviction) = coin.evict(tx)
+        {
+            let problem = eviction.await.err().map(|error| error.message);
+            tracing::info!(
+                step = "evict",
+                payout_id = payout.id,
+                tx_hash = hex::encode(tx),
+                problem = problem.as_deref(),
+                "payout step"
+            );
+            self.lane.pending = Some(seen_now(problem));
+            // Also after a failure, because other daemons may have evicted it.
+            return self.send(payout, variant).await;
+        }
+        let problem = pending.problem.clone();
+        self.lane.pending = Some(pending);
+        Err(match (self.why_pending(payout, variant).await, problem) {
+            (Obstacle::Pending(tx), Some(problem)) => Obstacle::NotEvicted { tx, problem },
+            (obstacle, _) => obstacle,
+        })
+    }
+}
