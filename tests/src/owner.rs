@@ -35,6 +35,14 @@ impl Owner {
         Ok(Self { key, address })
     }
 
+    /// The wallet's signature of a text, in hexadecimal.
+    ///
+    /// # Errors
+    /// When the text cannot be signed.
+    pub fn sign(&self, text: &str) -> Result<String> {
+        Ok(hex::encode(self.key.sign_text(text)?))
+    }
+
     /// Signs a text of the pool, and gives the session that it opens.
     ///
     /// # Errors
@@ -44,7 +52,7 @@ impl Owner {
         let challenge = client.post(self.url(api, "challenge")).send().await?;
         let challenge: Value = challenge.error_for_status()?.json().await?;
         let text = challenge["text"].as_str().context("a text")?;
-        let signature = hex::encode(self.key.sign_text(text)?);
+        let signature = self.sign(text)?;
         let body = json!({"text": text, "signature": signature});
         let opened = client.post(self.url(api, "session")).json(&body).send();
         let opened: Value = opened.await?.error_for_status()?.json().await?;

@@ -4,6 +4,7 @@
 //! old one. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the provider.
 
 mod alarms;
+mod keyless;
 mod reconcile;
 mod send;
 
@@ -68,6 +69,8 @@ struct Tenure {
     /// Since when and why the provider fails. No new request to pay is sent until a check passes.
     failure: Option<(u64, ProviderError)>,
     reconciliation_failure: Option<String>,
+    /// The transaction IDs that were looked up for recent sales, by the provider's ID of the payment.
+    transaction_ids: BTreeMap<String, String>,
 }
 
 /// The ledger's records of this provider.

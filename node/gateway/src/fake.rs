@@ -114,6 +114,12 @@ struct State {
     /// A payment's IDs are derived from its position.
     payments: Vec<FakePayment>,
     next_status: Option<Status>,
+    /// Whether PayPal's history lacks `custom_field`.
+    omits_keys: bool,
+    /// The fee in PayPal's history, if it is not that of the payout item.
+    listed_fee: Option<String>,
+    /// Stripe's partial reversals: the payment's position, the minor units and the time.
+    reversals: Vec<(usize, u64, u64)>,
     faults: VecDeque<Fault>,
     is_down: bool,
     held: Vec<(FakeRequest, oneshot::Sender<FakeResponse>)>,
@@ -180,6 +186,22 @@ impl Fake {
     /// Sets the status that the next PayPal payment starts with.
     pub fn set_next_status(&self, status: Status) {
         self.shared.state.lock().next_status = Some(status);
+    }
+
+    /// Makes PayPal's history list payments without their keys, as its description allows.
+    pub fn omit_keys(&self) {
+        self.shared.state.lock().omits_keys = true;
+    }
+
+    /// Makes PayPal's history show this fee, such as `0.30`, whatever the payout items say.
+    pub fn set_listed_fee(&self, fee: &str) {
+        self.shared.state.lock().listed_fee = Some(fee.to_owned());
+    }
+
+    /// Reverses a part of the Stripe transfer at this position.
+    pub fn reverse_part(&self, position: usize, amount_minor: u64) {
+        let reversal = (position, amount_minor, self.shared.clock.now_ms());
+        self.shared.state.lock().reversals.push(reversal);
     }
 
     /// Makes a connected account able to receive transfers, as completing Stripe's form does.

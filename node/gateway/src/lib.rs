@@ -19,7 +19,9 @@ pub use driver::{Alarm, AlarmKind, Driver, DriverParts};
 pub use metrics::Metrics;
 pub use money::Money;
 pub use paypal::PayPal;
-pub use provider::{Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status};
+pub use provider::{
+    Call, Listed, Listing, PartialReversal, Payment, Provider, ProviderError, Record, Status,
+};
 pub use stripe::Stripe;
 pub use transport::{REQUEST_TIMEOUT, Transport};
 

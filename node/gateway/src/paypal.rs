@@ -1,6 +1,7 @@
 //! PayPal Payouts. Each payment is a batch of one item, because one invalid item fails a whole batch.
 //!
 //! Only `sender_batch_id` prevents a second payment, and only for 30 days.
+//! The history's `custom_field` is optional, and is described as only "usually" holding the item's key.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -116,8 +117,13 @@ impl PayPal {
     }
 
     async fn batch(&self, reference: &str) -> Result<Value, ProviderError> {
-        let path = path_of(PAYOUTS, reference)?;
-        success(self.send(&path, None).await?)
+        let response = self.send(&path_of(PAYOUTS, reference)?, None).await?;
+        match response.status {
+            404 => Err(ProviderError::Rejected(
+                response.summary(&response.body["name"]),
+            )),
+            _ => success(response),
+        }
     }
 
     async fn history(&self, from_ms: u64, to_ms: u64, page: u64) -> Result<Value, ProviderError> {
@@ -193,8 +199,8 @@ impl Provider for PayPal {
             // PayPal rejects a query that starts after the end of its data.
             let to_ms = to_ms.min(self.clock.now_ms().saturating_sub(LISTING_DELAY_MS));
             let mut listing = Listing {
-                payments: Vec::new(),
                 complete_until_ms: to_ms,
+                ..Listing::default()
             };
             let mut seen = BTreeSet::new();
             let (mut start_ms, mut page) = (from_ms, 1);
@@ -213,7 +219,10 @@ impl Provider for PayPal {
                     if let Some(listed) = listed(info, key_prefix)?
                         && seen.insert(listed.reference.clone())
                     {
-                        listing.payments.push(listed);
+                        match listed.key.is_empty() {
+                            true => listing.keyless.push(listed),
+                            false => listing.payments.push(listed),
+                        }
                     }
                 }
                 if let Some(refreshed_ms) = parse_date(&body["last_refreshed_datetime"]) {
@@ -227,6 +236,13 @@ impl Provider for PayPal {
             Err(too_many_pages())
         })
     }
+}
+
+/// A reference from the history as PayPal shows it. Any other reference is returned unchanged.
+pub(crate) fn transaction_id(reference: &str) -> &str {
+    reference
+        .strip_prefix(TRANSACTION_PREFIX)
+        .unwrap_or(reference)
 }
 
 fn decimals(currency: &str) -> u32 {
@@ -288,6 +304,7 @@ fn record(reference: &str, batch: &Value) -> Result<Record, ProviderError> {
     };
     Ok(Record {
         reference: reference.to_owned(),
+        transaction_id: identifier(&item["transaction_id"]).ok(),
         payment,
         status,
         fee: money(&item["payout_item_fee"]),
@@ -309,10 +326,16 @@ fn money(amount: &Value) -> Option<Money> {
     Money::parse(amount["currency"].as_str()?, amount["value"].as_str()?)
 }
 
-/// `None` unless the row is a debit for a key with this prefix.
+/// The history shows a fee as a negative amount.
+fn charged(fee: &Value) -> Option<Money> {
+    let value = fee["value"].as_str()?.strip_prefix('-')?;
+    Money::parse(fee["currency_code"].as_str()?, value)
+}
+
+/// `None` unless the row is a debit whose key has this prefix or is omitted.
 fn listed(info: &Value, key_prefix: &str) -> Result<Option<Listed>, ProviderError> {
     let key = info["custom_field"].as_str().unwrap_or_default();
-    if !key.starts_with(key_prefix) {
+    if !key.is_empty() && !key.starts_with(key_prefix) {
         return Ok(None);
     }
     let amount = &info["transaction_amount"];
@@ -322,13 +345,18 @@ fn listed(info: &Value, key_prefix: &str) -> Result<Option<Listed>, ProviderErro
     };
     let currency = amount["currency_code"].as_str().ok_or_else(malformed)?;
     Ok(Some(Listed {
-        key: identifier(&info["custom_field"])?,
+        key: match key {
+            "" => String::new(),
+            _ => identifier(&info["custom_field"])?,
+        },
         reference: format!(
             "{TRANSACTION_PREFIX}{}",
             identifier(&info["transaction_id"])?
         ),
         created_ms: parse_date(&info["transaction_initiation_date"]).ok_or_else(malformed)?,
         amount: Money::parse(currency, debit).ok_or_else(malformed)?,
+        fee: charged(&info["fee_amount"]),
+        partial_reversal: None,
         status: match info["transaction_status"].as_str() {
             Some("S") => Status::Paid,
             Some("D") => Status::Returned,

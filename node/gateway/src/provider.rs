@@ -35,6 +35,8 @@ pub enum Status {
 pub struct Record {
     /// The provider's ID, for [`Provider::look_up`].
     pub reference: String,
+    /// The payment's ID in the provider's history, if that is not `reference` and is known yet.
+    pub transaction_id: Option<String>,
     /// What the provider was asked to pay. `None` until PayPal has created the batch's item.
     pub payment: Option<Payment>,
     /// Where the money is.
@@ -48,16 +50,29 @@ pub struct Record {
 /// A payment in the provider's transaction history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
-    /// The key that it was sent with.
+    /// The key that it was sent with; empty in [`Listing::keyless`].
     pub key: String,
     /// The ID for [`Provider::look_up`].
     pub reference: String,
     /// When the provider created it.
     pub created_ms: u64,
-    /// The amount, less any partial reversal.
+    /// The amount that was sent.
     pub amount: Money,
+    /// The provider's fee, if the history shows it with the payment.
+    pub fee: Option<Money>,
+    /// What the provider has taken back, if that is only a part of the amount.
+    pub partial_reversal: Option<PartialReversal>,
     /// Where the money is. The history may lag behind [`Provider::look_up`].
     pub status: Status,
+}
+
+/// The reversals of a payment that is still partly paid.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PartialReversal {
+    /// Their sum.
+    pub amount: Money,
+    /// The time of the latest one.
+    pub latest_ms: u64,
 }
 
 /// The payments of a period.
@@ -65,6 +80,8 @@ pub struct Listed {
 pub struct Listing {
     /// The payments whose key has the requested prefix.
     pub payments: Vec<Listed>,
+    /// The payments whose key the provider has omitted. They may belong to any user of the account.
+    pub keyless: Vec<Listed>,
     /// Later payments may be missing.
     pub complete_until_ms: u64,
 }
@@ -108,11 +125,12 @@ pub trait Provider: Send + Sync + 'static {
     fn find<'a>(&'a self, key: &'a str) -> Call<'a, Option<String>>;
 
     /// The current state of a payment, or `None` if only [`Provider::list`] can report on this ID.
+    /// An ID that the provider does not know is [`ProviderError::Rejected`].
     fn look_up<'a>(&'a self, reference: &'a str) -> Call<'a, Option<Record>>;
 
     /// Asks to cancel an unclaimed payment. Only [`Provider::look_up`] tells whether it came back.
     fn cancel<'a>(&'a self, reference: &'a str) -> Call<'a, ()>;
 
-    /// The payments created from `from_ms` until `to_ms` whose key starts with `key_prefix`.
+    /// The payments created from `from_ms` until `to_ms` whose key starts with `key_prefix` or is omitted.
     fn list<'a>(&'a self, key_prefix: &'a str, from_ms: u64, to_ms: u64) -> Call<'a, Listing>;
 }

@@ -6,7 +6,9 @@
 use serde_json::Value;
 
 use crate::Money;
-use crate::provider::{Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status};
+use crate::provider::{
+    Call, Listed, Listing, PartialReversal, Payment, Provider, ProviderError, Record, Status,
+};
 use crate::transport::{
     FORM, PAGES_MAX, Response, Transport, form, identifier, malformed, path_of, too_many_pages,
 };
@@ -162,6 +164,7 @@ impl Provider for Stripe {
             let (payment, status) = read(&transfer).ok_or_else(malformed)?;
             Ok(Some(Record {
                 reference: reference.to_owned(),
+                transaction_id: None,
                 payment: Some(payment),
                 status,
                 // Stripe bills Connect fees monthly, not with the transfer.
@@ -198,6 +201,7 @@ impl Provider for Stripe {
                 if !has_more {
                     return Ok(Listing {
                         payments,
+                        keyless: Vec::new(),
                         complete_until_ms: to_ms,
                     });
                 }
@@ -260,18 +264,25 @@ fn read(transfer: &Value) -> Option<(Payment, Status)> {
 }
 
 fn listed(transfer: &Value) -> Option<Listed> {
-    let (Payment { mut amount, .. }, status) = read(transfer)?;
-    if status == Status::Paid {
-        let kept = transfer["amount"]
-            .as_u64()?
-            .checked_sub(transfer["amount_reversed"].as_u64()?)?;
-        amount = Money::from_minor(&amount.currency, kept, decimals(&amount.currency))?;
+    let (Payment { amount, .. }, status) = read(transfer)?;
+    let (currency, reversed) = (&amount.currency, transfer["amount_reversed"].as_u64()?);
+    let mut partial_reversal = None;
+    if status == Status::Paid && reversed > 0 {
+        // A transfer includes its ten most recent reversals.
+        let reversals = transfer["reversals"]["data"].as_array()?.iter();
+        let latest = reversals.filter_map(|it| it["created"].as_u64()).max()?;
+        partial_reversal = Some(PartialReversal {
+            amount: Money::from_minor(currency, reversed, decimals(currency))?,
+            latest_ms: latest.checked_mul(1_000)?,
+        });
     }
     Some(Listed {
         key: identifier(&transfer["transfer_group"]).ok()?,
         reference: identifier(&transfer["id"]).ok()?,
         created_ms: transfer["created"].as_u64()?.checked_mul(1_000)?,
         amount,
+        fee: None,
+        partial_reversal,
         status,
     })
 }

@@ -9,6 +9,7 @@ mod failover;
 mod fees;
 mod funds;
 mod restore;
+mod sales;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -168,6 +169,7 @@ async fn check_paid_exactly<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
         "rounding",
         "donations",
         "bonus",
+        "bought",
     ])?;
     let wallet = wallet_atomic(pool).await?;
     ensure!(

@@ -61,7 +61,7 @@ pub(super) fn require_reconciliation(
         true => gateway.lost_since_ms.min(since_ms),
         false => since_ms,
     };
-    gateway.lost_until_ms = ledger.time_ms;
+    (gateway.lost_until_ms, gateway.waived_until_ms) = (ledger.time_ms, 0);
     (gateway.must_reconcile, gateway.holds_payouts) = (true, true);
     set_pause(&mut gateway, Some(reason), ledger.time_ms);
     ledger.put(key::gateway_of(provider), &gateway);
@@ -119,6 +119,7 @@ pub(crate) fn reconcile(
     } else if differences.is_empty() && gateway.must_reconcile && covers_loss {
         (gateway.must_reconcile, gateway.holds_payouts) = (false, false);
         (gateway.lost_since_ms, gateway.lost_until_ms) = (0, 0);
+        gateway.waived_until_ms = 0;
         let reason = "the ledger and the provider's records agree";
         record_audit(
             ledger,
@@ -143,11 +144,22 @@ pub(crate) fn waive(
     check_reason(&command.reason)?;
     let provider = known_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
-    if std::mem::take(&mut gateway.holds_payouts) {
-        ledger.put(key::gateway_of(provider), &gateway);
-        let title = provider_title(provider);
-        let summary = format!("on-chain payouts no longer wait for {title}");
-        record_audit(ledger, "waive_reconciliation", summary, &command.reason)?;
-    }
+    let title = provider_title(provider);
+    // Only differences that were reported since the restore can be accepted.
+    let is_current = gateway.must_reconcile && gateway.reconciled_at_ms >= gateway.lost_until_ms;
+    let latest = gateway.reconciliation.as_ref();
+    let reported = latest.filter(|it| is_current && !it.differences.is_empty());
+    let until_ms = reported.map_or(0, |it| it.until_ms);
+    let summary = match (gateway.holds_payouts, until_ms > gateway.waived_until_ms) {
+        (false, false) => return Ok(Outcome::Done),
+        (true, false) => format!("on-chain payouts no longer wait for {title}"),
+        (_, true) => {
+            format!("differences with {title} waived; on-chain payouts do not wait for it")
+        }
+    };
+    gateway.holds_payouts = false;
+    gateway.waived_until_ms = gateway.waived_until_ms.max(until_ms);
+    ledger.put(key::gateway_of(provider), &gateway);
+    record_audit(ledger, "waive_reconciliation", summary, &command.reason)?;
     Ok(Outcome::Done)
 }

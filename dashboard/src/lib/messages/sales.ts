@@ -30,11 +30,14 @@ export const sales = {
     "Whenever your balance reaches the minimum, the pool buys it at the price and on the terms of that moment, less the spread and the fee. A new account takes effect after 48 hours.",
   pending: (time: string) =>
     `This payout method takes effect on ${time}. Until then, payouts go to your wallet.`,
-  due: (coins: string, payment: string) => `A sale is due: ${coins} for about ${payment}.`,
+  due: (coins: string, payment: string) =>
+    `A sale is due: ${coins} for about ${payment}. It waits if the provider is unavailable.`,
+  insteadOfWaiting:
+    "If you prefer not to wait, switch to your wallet: your balance then joins the pool’s on-chain payouts. Switching back takes 48 hours.",
   obstacles: /* @__PURE__ */ byCode({
     no_destination: "Payouts go to your wallet.",
     not_offered: "The pool no longer offers this method, so payouts go to your wallet.",
-    paused: "Sales are paused. Your balance is kept until they resume.",
+    paused: "Payments through this gateway are paused. Your balance is kept until they resume.",
     held: "The operator has put payouts to this address on hold.",
     open: "A sale is in progress.",
     waiting: "The last sale was returned. The next one follows 24 hours after it.",

@@ -3,18 +3,19 @@
 //! Each run judges what happened since the previous one, up to the time for which the list is complete.
 //! A period with differences is judged again until it is clean or an operator resumes the gateway.
 //! Reversals are looked for in a longer period. Keys of other coins and other pools are ignored.
+//! `keyless.rs` handles payments that are listed without a key.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ReconcileGateway, RecordSale, SaleState};
+use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
-    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, key_prefix, provider_name, state_name,
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, key_prefix, provider_name, state_name,
 };
 
-use super::send::net_amount;
-use super::{Driver, Snapshot, Step};
+use super::send::{fee_minor, net_amount};
+use super::{Driver, Snapshot, Step, keyless};
 use crate::{DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
 
 const INTERVAL_MS: u64 = DAY_MS;
@@ -23,7 +24,7 @@ const RETRY_MS: u64 = 15 * MINUTE_MS;
 /// Longer than PayPal keeps an unclaimed payment.
 const HISTORY_MS: u64 = 35 * DAY_MS;
 /// Allows for the provider's clock and for requests in progress.
-const MARGIN_MS: u64 = 10 * MINUTE_MS;
+pub(super) const MARGIN_MS: u64 = 10 * MINUTE_MS;
 const PAGE_SALES: usize = 500;
 
 /// One run.
@@ -32,6 +33,8 @@ struct Comparison<'a> {
     period: Range<u64>,
     /// Whether the ledger may have lost sales.
     is_restored: bool,
+    /// An operator has accepted the partial reversals before this time.
+    waived_until_ms: u64,
 }
 
 impl Driver {
@@ -53,7 +56,7 @@ impl Driver {
         result
     }
 
-    async fn reconcile(&self, provider: &dyn Provider, snapshot: &Snapshot) -> Step {
+    async fn reconcile(&mut self, provider: &dyn Provider, snapshot: &Snapshot) -> Step {
         let (now_ms, gateway) = (self.now_ms(), &snapshot.gateway);
         let since_ms = period_start(gateway, now_ms);
         let starts = snapshot.open.iter().map(|sale| sale.reserved_at_ms);
@@ -62,7 +65,7 @@ impl Driver {
             return Ok(());
         };
         let prefix = key_prefix(&settings);
-        let listing = provider
+        let mut listing = provider
             .list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms)
             .await?;
         let until_ms = listing
@@ -74,10 +77,13 @@ impl Driver {
         }
         // A deposed leader must not compare the list with a stale ledger.
         self.parts.cluster.linearize().await?;
+        let sales = self.sales_since(from_ms)?;
+        self.identify(provider, &sales, &mut listing).await?;
         let comparison = Comparison {
             provider,
             period: since_ms..until_ms,
             is_restored: gateway.must_reconcile,
+            waived_until_ms: gateway.waived_until_ms,
         };
         let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
         for payment in &listing.payments {
@@ -86,7 +92,13 @@ impl Driver {
                 .or_default()
                 .push(payment);
         }
-        let mut differences = self.unlisted(&by_key, from_ms, &comparison.period)?;
+        let mut differences = unlisted(&sales, &by_key, from_ms, &comparison.period);
+        differences.extend(keyless::differences(
+            &listing.keyless,
+            &sales,
+            gateway,
+            since_ms,
+        ));
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
             differences.extend(difference);
@@ -110,34 +122,23 @@ impl Driver {
         self.propose(Body::ReconcileGateway(result)).await.map(drop)
     }
 
-    /// The sales that were recorded as paid in the period, and that the provider does not list.
-    fn unlisted(
-        &self,
-        listed: &BTreeMap<&str, Vec<&Listed>>,
-        from_ms: u64,
-        period: &Range<u64>,
-    ) -> Step<Vec<String>> {
-        let (mut differences, mut before) = (Vec::new(), None);
+    /// This provider's sales that were reserved since `from_ms`, newest first.
+    fn sales_since(&self, from_ms: u64) -> Step<Vec<Sale>> {
+        let (mut sales, mut before) = (Vec::new(), None);
         loop {
-            let sales = self.view(|view| view.sales(before, PAGE_SALES))?;
-            for sale in &sales {
+            let page = self.view(|view| view.sales(before, PAGE_SALES))?;
+            let Some(last) = page.last() else {
+                return Ok(sales);
+            };
+            before = Some(last.id);
+            for sale in page {
                 // A sale that was recorded after a restore is out of chronological order.
                 if sale.reserved_at_ms < from_ms && !sale.is_restored {
-                    return Ok(differences);
+                    return Ok(sales);
                 }
-                let is_paid = sale.provider() == self.parts.id && sale.state() == SaleState::Paid;
-                let is_covered =
-                    sale.reserved_at_ms >= from_ms && period.contains(&sale.changed_at_ms);
-                if is_paid && is_covered && !listed.contains_key(sale.key.as_str()) {
-                    differences.push(format!(
-                        "sale {} is paid, but the provider does not list it",
-                        sale.id
-                    ));
+                if sale.provider() == self.parts.id {
+                    sales.push(sale);
                 }
-            }
-            match sales.last() {
-                Some(last) => before = Some(last.id),
-                None => return Ok(differences),
             }
         }
     }
@@ -189,7 +190,11 @@ impl Driver {
             (SaleState::Sent, _) | (SaleState::Paid, Status::Returned | Status::Reversed) => {
                 return self.refresh(run, sale, payment).await;
             }
-            (SaleState::Paid, _) => is_new && !is_same_amount,
+            (SaleState::Paid, _) if !is_same_amount => is_new,
+            (SaleState::Paid, _) => {
+                self.compare_fee(sale, payment).await?;
+                return Ok(partial_reversal(run, sale, payment));
+            }
             // These coins are back in a balance, from which they could be paid again.
             (SaleState::Returned, Status::Paid) => is_new,
             (SaleState::Returned, Status::Pending) => is_new && (is_settled || run.is_restored),
@@ -199,6 +204,36 @@ impl Driver {
             _ => false,
         };
         Ok(is_different.then(|| difference(sale, payment)))
+    }
+
+    /// Records the fee that the provider lists, and pauses the gateway if it had reported another one.
+    async fn compare_fee(&self, sale: &Sale, payment: &Listed) -> Step {
+        let listed_minor = fee_minor(payment.fee.as_ref(), &sale.currency);
+        if listed_minor == 0 || listed_minor == sale.provider_fee_minor {
+            return Ok(());
+        }
+        if sale.provider_fee_minor > 0 {
+            let [listed, recorded] =
+                [listed_minor, sale.provider_fee_minor].map(|it| fiat_text(it, &sale.currency));
+            let reason = format!("the provider's fee is {listed} instead of {recorded}");
+            tracing::warn!(
+                sale_id = sale.id,
+                listed,
+                recorded,
+                "the provider's fee differs"
+            );
+            self.pause_for(sale, &reason).await?;
+        }
+        let note = NoteSale {
+            // An operator may have resolved the sale without an ID.
+            provider_id: match sale.provider_id.is_empty() {
+                true => payment.reference.clone(),
+                false => String::new(),
+            },
+            provider_fee_minor: listed_minor,
+            ..self.result(sale, SaleResult::Paid, "")
+        };
+        self.note(note).await
     }
 
     /// Brings a sale up to date. The list counts only if the payment cannot be looked up.
@@ -216,9 +251,10 @@ impl Driver {
             Ok(Some(record)) => record,
             Ok(None) => Record {
                 reference: sale.provider_id.clone(),
+                transaction_id: None,
                 payment: None,
                 status: payment.status,
-                fee: None,
+                fee: payment.fee.clone(),
                 is_pool_at_fault: false,
             },
             // Polling will try again, but nothing polls a paid sale.
@@ -253,7 +289,7 @@ impl Driver {
             currency: currency.clone(),
             net_minor,
             provider_id: payment.reference.clone(),
-            provider_fee_minor: 0,
+            provider_fee_minor: fee_minor(payment.fee.as_ref(), currency),
             state: state.into(),
             created_at_ms: payment.created_ms.min(self.now_ms()),
             reason: "listed by the provider after a restore".into(),
@@ -262,8 +298,36 @@ impl Driver {
     }
 }
 
+/// The sales that were recorded as paid in the period, and that the provider does not list.
+fn unlisted(
+    sales: &[Sale],
+    listed: &BTreeMap<&str, Vec<&Listed>>,
+    from_ms: u64,
+    period: &Range<u64>,
+) -> Vec<String> {
+    let is_missing = |sale: &&Sale| {
+        let is_covered = sale.reserved_at_ms >= from_ms && period.contains(&sale.changed_at_ms);
+        sale.state() == SaleState::Paid && is_covered && !listed.contains_key(sale.key.as_str())
+    };
+    let ids = sales.iter().filter(is_missing).map(|sale| sale.id);
+    ids.map(|id| format!("sale {id} is paid, but the provider does not list it"))
+        .collect()
+}
+
+/// The sale stays paid, because only an operator can decide what the miner is owed.
+fn partial_reversal(run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Option<String> {
+    let reversal = payment.partial_reversal.as_ref()?;
+    let is_new = reversal.latest_ms.max(sale.changed_at_ms) >= run.period.start;
+    (is_new && reversal.latest_ms >= run.waived_until_ms).then(|| {
+        format!(
+            "sale {} is paid, but the provider has reversed {} of {}",
+            sale.id, reversal.amount, payment.amount
+        )
+    })
+}
+
 /// Whether the recipient has the money or may still get it.
-fn is_live(payment: &Listed) -> bool {
+pub(super) fn is_live(payment: &Listed) -> bool {
     !matches!(payment.status, Status::Returned | Status::Reversed)
 }
 

@@ -186,14 +186,9 @@ impl Driver {
         if needs_operator {
             self.pause_for(sale, reason).await?;
         }
-        let fee = record
-            .fee
-            .as_ref()
-            .filter(|fee| fee.currency == sale.currency);
-        let fee_minor = fee.and_then(|fee| fee.minor(fiat_decimals(&sale.currency)));
         let note = NoteSale {
             provider_id: record.reference.clone(),
-            provider_fee_minor: fee_minor.unwrap_or(0),
+            provider_fee_minor: fee_minor(record.fee.as_ref(), &sale.currency),
             is_destination_at_fault: result == SaleResult::Failed && !needs_operator,
             ..self.result(sale, result, reason)
         };
@@ -201,7 +196,7 @@ impl Driver {
     }
 
     /// Compares as much as both sides know: a closed sale has no destination.
-    fn is_of(&self, sale: &Sale, record: &Record) -> bool {
+    pub(super) fn is_of(&self, sale: &Sale, record: &Record) -> bool {
         let Some(theirs) = &record.payment else {
             return true;
         };
@@ -211,11 +206,11 @@ impl Driver {
             && self.payment(sale).is_none_or(is_same)
     }
 
-    async fn pause_for(&self, sale: &Sale, reason: &str) -> Step {
+    pub(super) async fn pause_for(&self, sale: &Sale, reason: &str) -> Step {
         self.pause(format!("sale {}: {reason}", sale.id)).await
     }
 
-    fn result(&self, sale: &Sale, result: SaleResult, reason: &str) -> NoteSale {
+    pub(super) fn result(&self, sale: &Sale, result: SaleResult, reason: &str) -> NoteSale {
         NoteSale {
             term: self.term(),
             sale_id: sale.id,
@@ -225,13 +220,20 @@ impl Driver {
         }
     }
 
-    async fn note(&self, note: NoteSale) -> Step {
+    pub(super) async fn note(&self, note: NoteSale) -> Step {
         let (sale_id, result) = (note.sale_id, note.result());
         if self.propose(Body::NoteSale(note)).await? {
             tracing::info!(sale_id, ?result, "sale updated");
         }
         Ok(())
     }
+}
+
+/// A provider's fee as the ledger records it: 0 if it is unknown or in another currency.
+pub(super) fn fee_minor(fee: Option<&Money>, currency: &str) -> u64 {
+    let fee = fee.filter(|fee| fee.currency == currency);
+    fee.and_then(|fee| fee.minor(fiat_decimals(currency)))
+        .unwrap_or(0)
 }
 
 /// What the miner receives.

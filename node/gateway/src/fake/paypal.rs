@@ -132,6 +132,13 @@ fn has_cents(currency: &str) -> bool {
     !["HUF", "JPY", "TWD"].contains(&currency)
 }
 
+fn fee(payment: &FakePayment) -> &'static str {
+    match has_cents(&payment.currency) {
+        true => "0.25",
+        false => "25",
+    }
+}
+
 fn header(state: &State, at: usize, status: &str) -> Value {
     json!({
         "payout_batch_id": format!("BATCH{at}"),
@@ -160,16 +167,12 @@ fn item(state: &State, at: usize) -> Value {
         Status::Returned => "RETURNED",
         Status::Reversed => "REVERSED",
     };
-    let fee = if has_cents(&payment.currency) {
-        "0.25"
-    } else {
-        "25"
-    };
     json!({
         "payout_item_id": format!("ITEM{at}"),
         "payout_batch_id": format!("BATCH{at}"),
+        "transaction_id": format!("TRANSACTION{at}"),
         "transaction_status": status,
-        "payout_item_fee": {"currency": payment.currency, "value": fee},
+        "payout_item_fee": {"currency": payment.currency, "value": fee(payment)},
         "payout_item": {
             "recipient_type": "EMAIL",
             "receiver": payment.destination,
@@ -199,7 +202,7 @@ fn history(state: &State, request: &FakeRequest) -> FakeResponse {
     let seconds = start_ms / 1_000..=end_ms.min(refreshed_ms) / 1_000;
     let payments = state.payments.iter().enumerate();
     let payments = payments.filter(|(_, payment)| seconds.contains(&(payment.created_ms / 1_000)));
-    let rows: Vec<Value> = payments.map(|(at, payment)| row(at, payment)).collect();
+    let rows: Vec<Value> = payments.map(|(at, _)| row(state, at)).collect();
     let size = request.number("page_size").unwrap_or(100).clamp(1, 500) as usize;
     let page = request.number("page").unwrap_or(1).max(1) as usize;
     let body = json!({
@@ -211,13 +214,15 @@ fn history(state: &State, request: &FakeRequest) -> FakeResponse {
     (200, body)
 }
 
-fn row(at: usize, payment: &FakePayment) -> Value {
+fn row(state: &State, at: usize) -> Value {
+    let payment = &state.payments[at];
+    let charged = state.listed_fee.as_deref().unwrap_or(fee(payment));
     let status = match payment.status {
         Status::Pending | Status::Unclaimed => "P",
         Status::Paid => "S",
         Status::Returned | Status::Reversed => "V",
     };
-    json!({"transaction_info": {
+    let mut info = json!({
         "transaction_id": format!("TRANSACTION{at}"),
         "transaction_event_code": "T0001",
         "transaction_status": status,
@@ -226,8 +231,12 @@ fn row(at: usize, payment: &FakePayment) -> Value {
             "currency_code": payment.currency,
             "value": format!("-{}", payment.amount),
         },
-        "custom_field": payment.key,
-    }})
+        "fee_amount": {"currency_code": payment.currency, "value": format!("-{charged}")},
+    });
+    if !state.omits_keys {
+        info["custom_field"] = json!(payment.key);
+    }
+    json!({"transaction_info": info})
 }
 
 fn error(status: u16, name: &str) -> FakeResponse {

@@ -85,7 +85,17 @@ fn transfer(state: &State, at: usize) -> Value {
     let payment = &state.payments[at];
     let amount: u64 = payment.amount.parse().unwrap_or_default();
     let is_reversed = payment.status != Status::Paid;
-    let amount_reversed = if is_reversed { amount } else { 0 };
+    let parts = state.reversals.iter().rev().filter(|part| part.0 == at);
+    let parts: Vec<(u64, u64)> = match is_reversed {
+        true => vec![(amount, payment.created_ms)],
+        false => parts.map(|part| (part.1, part.2)).collect(),
+    };
+    let amount_reversed: u64 = parts.iter().map(|part| part.0).sum();
+    let reversals: Vec<Value> = parts
+        .iter()
+        .take(10)
+        .map(|&(minor, at_ms)| json!({"amount": minor, "created": at_ms / 1_000}))
+        .collect();
     json!({
         "id": format!("tr_{at}"),
         "object": "transfer",
@@ -94,6 +104,7 @@ fn transfer(state: &State, at: usize) -> Value {
         "created": payment.created_ms / 1_000,
         "currency": payment.currency,
         "destination": payment.destination,
+        "reversals": {"data": reversals},
         "reversed": is_reversed,
         "transfer_group": payment.key,
     })

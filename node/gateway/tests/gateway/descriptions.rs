@@ -125,6 +125,7 @@ async fn exercise(id: Provider) -> Fake {
         provider.pay(&payment_of(n + 1)).await.unwrap_err();
     }
     fake.edit_payments(|payments| *payments = vec![payments[0].clone(); 101]);
+    fake.reverse_part(0, 5);
     clock.advance(DAY_MS);
     provider.check().await.unwrap();
     let now_ms = clock.now_ms();

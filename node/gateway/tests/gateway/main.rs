@@ -4,6 +4,7 @@
 
 mod crashes;
 mod descriptions;
+mod keyless;
 mod providers;
 mod reconciliation;
 mod sales;

@@ -7,11 +7,11 @@ use raftpool_ledger::sales::PROVIDERS;
 
 use crate::scene::{DAY_MS, HOUR_MS, MINUTE_MS, Scene};
 
-fn differences(scene: &Scene) -> Vec<String> {
+pub fn differences(scene: &Scene) -> Vec<String> {
     scene.gateway().reconciliation.unwrap().differences
 }
 
-fn copy_with_key(payments: &mut Vec<FakePayment>, key: String) {
+pub fn copy_with_key(payments: &mut Vec<FakePayment>, key: String) {
     let copy = payments[0].clone();
     payments.push(FakePayment { key, ..copy });
 }
@@ -86,6 +86,62 @@ async fn a_later_reversal_returns_the_coins_and_pauses_the_gateway() {
 }
 
 #[tokio::test]
+async fn each_partial_reversal_pauses_the_gateway_until_an_operator_accepts_it() {
+    let mut scene = Scene::start(Provider::Stripe).await;
+    for wait_ms in [0, 10 * DAY_MS] {
+        scene.after(wait_ms).await;
+    }
+    for total in ["1.50 USD", "3 USD"] {
+        scene.fake.reverse_part(0, 150);
+        let expected = format!("sale 1 is paid, but the provider has reversed {total} of ");
+        for _ in 0..2 {
+            scene.after(DAY_MS).await;
+            let found = differences(&scene);
+            assert!(
+                found.len() == 1 && found[0].starts_with(&expected),
+                "{found:?}"
+            );
+            assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
+        }
+        scene.resume();
+        scene.after(DAY_MS).await;
+        assert_eq!((differences(&scene).len(), scene.alarms.len()), (0, 0));
+    }
+    scene.assert_paid_once();
+}
+
+#[tokio::test]
+async fn a_partial_reversal_keeps_a_restored_gateway_paused_until_it_is_waived() {
+    let mut scene = Scene::start(Provider::Stripe).await;
+    scene.after(0).await;
+    let backup = scene.cluster.state();
+    scene.clock.advance(HOUR_MS);
+    scene.fake.reverse_part(0, 150);
+    scene.restore(backup);
+    scene.after(HOUR_MS).await;
+    assert_eq!(differences(&scene).len(), 1);
+    scene.waive();
+    scene.after(HOUR_MS).await;
+    scene.resume();
+    scene.after(DAY_MS).await;
+    assert_eq!(scene.alarms, []);
+}
+
+#[tokio::test]
+async fn a_different_fee_is_recorded_and_pauses_the_gateway_once() {
+    let mut scene = Scene::start(Provider::Paypal).await;
+    scene.after(0).await;
+    scene.fake.set_listed_fee("0.30");
+    scene.after(DAY_MS).await;
+    let reason = "sale 1: the provider's fee is 0.30 USD instead of 0.25 USD";
+    assert_eq!(scene.gateway().reason, reason);
+    assert_eq!(scene.sales()[0].provider_fee_minor, 30);
+    scene.resume();
+    scene.after(DAY_MS).await;
+    assert_eq!(scene.alarms, []);
+}
+
+#[tokio::test]
 async fn a_paid_sale_that_an_operator_returned_is_reported_until_it_is_corrected() {
     let mut scene = Scene::start(Provider::Paypal).await;
     scene.fake.fail_next(Fault::DropAfter);
@@ -100,6 +156,7 @@ async fn a_paid_sale_that_an_operator_returned_is_reported_until_it_is_corrected
     scene.resolve(&scene.sales()[0], SaleState::Paid);
     scene.after(15 * MINUTE_MS).await;
     assert!(differences(&scene).is_empty());
+    assert_eq!(scene.sales()[0].provider_fee_minor, 25);
     scene.resume();
     scene.after(DAY_MS).await;
     scene.assert_paid_once();

@@ -315,6 +315,10 @@ impl Scene {
         }));
     }
 
+    pub fn waive(&self) {
+        self.apply(testing::waive_reconciliation(self.parts.id));
+    }
+
     pub fn resolve(&self, sale: &Sale, to: SaleState) {
         self.apply(Body::ResolveSale(ResolveSale {
             sale_id: sale.id,

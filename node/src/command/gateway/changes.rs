@@ -81,7 +81,8 @@ pub(crate) struct PauseArgs {
 pub(crate) struct ReconcileArgs {
     #[command(flatten)]
     gateway: ProviderArgs,
-    /// Let on-chain payouts resume without it, at the risk of paying a lost sale again
+    /// Let on-chain payouts resume without it, and accept the partial reversals and payments without
+    /// a key that it has reported, at the risk of paying a lost sale again
     #[arg(long, requires = "reason")]
     waive: bool,
 }

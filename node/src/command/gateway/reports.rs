@@ -141,6 +141,15 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
         true => text.push_str("no open sales\n"),
         false => text.push_str(&sales_table(&status.open_sales, coin, now_ms)),
     }
+    for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
+        if !receipt.reason.is_empty() {
+            text.push_str(&format!(
+                "sale {}: {}\n",
+                receipt.id,
+                plain(&receipt.reason)
+            ));
+        }
+    }
     text
 }
 

@@ -43,6 +43,7 @@ export function MethodPanel({ method, terms }: Props) {
             ]}
           />
           <Note>{statusOf({ method, terms })}</Note>
+          {dependsOnGateway(method) && <Note>{words.insteadOfWaiting}</Note>}
         </div>
         <div className="flex min-w-0 flex-col gap-3.5">
           <SelectField
@@ -79,6 +80,11 @@ function statusOf({ method, terms }: Props): string {
   }
   const code = method.provider ? (obstacle ?? "") : "no_destination";
   return words.obstacles[code] ?? words.obstacles.paused;
+}
+
+/** A due sale counts too, because only the leader knows whether the provider is reachable. */
+function dependsOnGateway({ quote, obstacle }: PayoutMethod): boolean {
+  return Boolean(quote) || ["paused", "no_price", "daily_limit"].includes(obstacle ?? "");
 }
 
 function TermsList({ terms }: { terms: Terms }) {

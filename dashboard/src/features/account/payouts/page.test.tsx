@@ -57,17 +57,22 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
   fireEvent.change(screen.getByLabelText(words.email), { target: { value: " a@b.org " } });
   fireEvent.click(screen.getByText(words.confirm("PayPal")));
   await screen.findByText(/^This payout method takes effect/);
+  expect(screen.queryByText(words.insteadOfWaiting)).toBeNull();
   expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
 });
 
-test("without a price the page says so, and the wallet can be chosen again", async () => {
-  const sent = show({ provider: "paypal", obstacle: "no_price" }, { ...TERMS, price_nano: null });
-  await screen.findByText(words.obstacles.no_price);
-  expect(fact(words.price("XEL"))).toBe(words.noPrice);
-  await choose("wallet");
-  fireEvent.click(screen.getByText(words.useWallet));
-  await waitFor(() => expect(sent()).toMatchObject([{ method: "DELETE" }]));
-});
+test.each(["no_price", "paused"] as const)(
+  "the page explains %s and offers the wallet",
+  async (obstacle) => {
+    const sent = show({ provider: "paypal", obstacle }, { ...TERMS, price_nano: null });
+    await screen.findByText(words.obstacles[obstacle]);
+    screen.getByText(words.insteadOfWaiting);
+    expect(fact(words.price("XEL"))).toBe(words.noPrice);
+    await choose("wallet");
+    fireEvent.click(screen.getByText(words.useWallet));
+    await waitFor(() => expect(sent()).toMatchObject([{ method: "DELETE" }]));
+  },
+);
 
 test("after Stripe's form, the ticket is kept until the account is accepted", async () => {
   storeOnboarding({ address: OWNED, ticket: "ab" });

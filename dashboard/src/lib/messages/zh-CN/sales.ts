@@ -28,11 +28,13 @@ export const sales = {
   howItWorks:
     "每当余额达到最低金额，矿池会按当时的价格和条款买入，并扣除价差和手续费。新的收款账户在 48 小时后生效。",
   pending: (time) => `此收款方式将于 ${time} 生效。在此之前，款项仍支付到你的钱包。`,
-  due: (coins, payment) => `即将出售：${coins}，约可获得 ${payment}。`,
+  due: (coins, payment) =>
+    `即将出售：${coins}，约可获得 ${payment}。如果支付服务商不可用，出售将顺延。`,
+  insteadOfWaiting: "如果不想等待，可改用钱包，余额将纳入矿池的链上支付。改回此方式需要 48 小时。",
   obstacles: {
     no_destination: "款项支付到你的钱包。",
     not_offered: "矿池已不再提供此方式，款项将支付到你的钱包。",
-    paused: "出售已暂停。余额会保留到恢复为止。",
+    paused: "通过此服务商的支付已暂停。余额会保留到恢复为止。",
     held: "运营方已暂缓此地址的支付。",
     open: "有一笔出售正在处理中。",
     waiting: "上一笔出售已退回，24 小时后再次出售。",

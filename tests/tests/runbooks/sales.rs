@@ -1,0 +1,163 @@
+//! Sales whose outcome only an operator can determine.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result, ensure};
+use raftpool::system::SystemClock;
+use raftpool_gateway::fake::{CLIENT_ID, Fake, Fault, SECRET};
+use raftpool_tests::account::Visitor;
+use raftpool_tests::command::holds;
+use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::owner::Owner;
+use raftpool_tests::processes::{DEADLINE, Pool};
+use raftpool_tests::story::{atomic, hashing_options, mine_until};
+use raftpool_tests::wait;
+use serde_json::{Value, json};
+
+use super::{check_paid_exactly, follow, start};
+use crate::accounts::scene::{api, options};
+
+const RUNBOOK: &str = "SaleUnresolved";
+const EMAIL: &str = "seller@example.org";
+/// Every sale is of 1 USD, so that one block's reward lasts for several.
+const TERMS: &str = "gateway = { providers = [\"paypal\"], min_minor = 100, first_max_minor = 100, \
+                     max_minor = 100, approval_above_minor = 100 }";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_mistake()
+-> Result<()> {
+    let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
+    // The first sale is paid, and the second is not. A rejected retry says nothing about either.
+    for fault in [
+        Fault::HangAfter,
+        Fault::Invalid,
+        Fault::Hold,
+        Fault::Invalid,
+    ] {
+        paypal.fail_next(fault);
+    }
+    let secret = tempfile::NamedTempFile::new()?;
+    std::fs::write(secret.path(), SECRET)?;
+    let mut pool = start(options(format!(
+        "[gateways.paypal]\nclient_id = {CLIENT_ID:?}\nsecret_file = {:?}\nurl = {:?}\n",
+        secret.path(),
+        paypal.url()
+    )))
+    .await?;
+    let (seller, address) = choose_paypal(&pool).await?;
+    earn(&pool, &address).await?;
+
+    let paid_key = lose_outcome(&mut pool, &paypal, 1).await?;
+    let keys = || Vec::from_iter(paypal.payments().into_iter().map(|it| it.key));
+    ensure!(keys() == [paid_key.as_str()], "{:?}", keys());
+    let values = [("SALE", "1"), ("ID", "TRANSACTION0")];
+    follow(&pool, RUNBOOK, "If the recipient has the money", &values).await?;
+    let sale_atomic = account(&pool, "sold").await?;
+    ensure!(sale_atomic > 0);
+
+    lose_outcome(&mut pool, &paypal, 2).await?;
+    let values = [("SALE", "2"), ("ID", "mistake"), ("STATUS", "returned")];
+    follow(&pool, RUNBOOK, "If there is no payment", &values).await?;
+    holds(
+        &follow(&pool, RUNBOOK, "## Check", &[]).await?,
+        "no open sales",
+    )?;
+    ensure!(account(&pool, "sold").await? == sale_atomic);
+
+    // A third sale would otherwise start as soon as the second counts as paid.
+    pool.node.tell(&["gateway", "pause"], &["paypal"])?;
+    follow(&pool, RUNBOOK, "returned or reversed by mistake", &values).await?;
+    ensure!(account(&pool, "sold").await? == 2 * sale_atomic);
+    follow(&pool, RUNBOOK, "recorded as paid by mistake", &values).await?;
+    ensure!(account(&pool, "sold").await? == sale_atomic);
+
+    // The miner sees the pause, and takes the rest of the balance on chain.
+    let mut seller = seller.at(api(&pool.node)?);
+    let methods = seller.get("/payout-methods").await?.expect(200)?;
+    ensure!(methods["items"][0]["obstacle"] == "paused", "{methods}");
+    let method = format!("/addresses/{address}/payout-method");
+    seller
+        .send("DELETE", &method, Value::Null)
+        .await?
+        .expect(204)?;
+    ensure!(check_paid_exactly(&pool).await? > 0);
+    ensure!(keys() == [paid_key.as_str()], "{:?}", keys());
+    Ok(())
+}
+
+/// Offers PayPal, and returns the account and the address of a miner who is paid through it.
+async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
+    let node = &pool.node;
+    node.apply(TERMS)?;
+    node.tell(&["price", "set"], &["100", "--for", "1h"])?;
+    let owner = Owner::with_work(pool.stratum(), 1).await?;
+    let address = owner.address.clone();
+    let mut seller = Visitor::register(api(node)?, "seller").await?;
+    let request = json!({"name": "seller", "purpose": "own", "address": address});
+    let challenge = seller
+        .send("POST", "/challenge", request)
+        .await?
+        .expect(200)?;
+    let text = challenge["text"].as_str().context("text")?;
+    for (endpoint, body) in [
+        (
+            "ownership",
+            json!({"text": text, "signature": owner.sign(text)?}),
+        ),
+        (
+            "payout-method",
+            json!({"provider": "paypal", "email": EMAIL}),
+        ),
+    ] {
+        let path = format!("/addresses/{address}/{endpoint}");
+        seller.send("PUT", &path, body).await?.expect(204)?;
+    }
+    let confirmation = [address.as_str(), "--account", EMAIL, "--reason", "test"];
+    node.tell(&["gateway", "confirm-destination"], &confirmation)?;
+    Ok((seller, address))
+}
+
+/// Mines a block for the address, and waits until it is settled.
+async fn earn(pool: &Pool, address: &str) -> Result<()> {
+    // The share that made the address known may have been a block.
+    wait::until("a block is found", DEADLINE, || async {
+        if pool.api("/api/v1/pool").await?["totals"]["blocks"] != 0 {
+            return Ok(Some(()));
+        }
+        let mut miner = ScriptedMiner::connect(pool.stratum(), address, "finder", "x").await?;
+        miner.mine(hashing_options().network_difficulty).await?;
+        Ok(None)
+    })
+    .await?;
+    mine_until(pool, "the block is settled", "/api/v1/pool", |answer| {
+        (answer["totals"]["blocks_maturing"] == 0).then_some(())
+    })
+    .await
+}
+
+/// Kills the node while it waits for PayPal's response, follows the runbook's checks once the sale is
+/// unknown, and returns the sale's key.
+async fn lose_outcome(pool: &mut Pool, paypal: &Fake, id: u64) -> Result<String> {
+    let hanging = tokio::time::timeout(DEADLINE, paypal.until_hanging()).await;
+    hanging.with_context(|| format!("sale {id} was not sent: {}", pool.node_log()))?;
+    pool.kill_node().await;
+    pool.start_node(&[]).await?;
+    let pool = &*pool;
+    let key = wait::until("the sale is unknown", DEADLINE, || async {
+        let status = pool.node.tell_json(&["gateway", "status"], &[])?;
+        let sale = &status["open_sales"][0];
+        ensure!(sale["id"] == id && sale["status"] == "unknown", "{status}");
+        Ok(sale["key"].as_str().map(str::to_owned))
+    })
+    .await?;
+    let shown = follow(pool, RUNBOOK, "## Check", &[]).await?;
+    holds(&shown, "unknown")?;
+    holds(&shown, &key)?;
+    holds(&shown, &format!("sale {id}: request rejected"))?;
+    Ok(key)
+}
+
+async fn account(pool: &Pool, name: &str) -> Result<u128> {
+    let response = pool.api("/api/v1/pool").await?;
+    atomic(&response["accounts"][format!("{name}_atomic")]).with_context(|| name.to_owned())
+}
