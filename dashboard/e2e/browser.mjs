@@ -4,7 +4,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
-const executablePath = process.env.RAFTPOOL_CHROMIUM ?? "/usr/bin/chromium";
+// The headless shell needs much less processor time than the complete browser.
+const executablePath = process.env.RAFTPOOL_CHROMIUM ?? "/usr/bin/chromium-headless-shell";
 export const shots = join(dirname(fileURLToPath(import.meta.url)), "shots");
 mkdirSync(shots, { recursive: true });
 

@@ -26,7 +26,8 @@ check_node() {
 # Screenshots need letters; the typeface is the one the styles ask for first.
 check_browser() {
   local missing=()
-  command -v chromium >/dev/null || [ -n "${RAFTPOOL_CHROMIUM:-}" ] || missing+=(chromium)
+  [ -n "${RAFTPOOL_CHROMIUM:-}" ] || command -v chromium-headless-shell >/dev/null ||
+    missing+=(chromium-headless-shell)
   compgen -G '/usr/share/fonts/*/*' >/dev/null || missing+=(fonts-inter)
   [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
 }
