@@ -5420,8 +5420,10 @@ export interface components {
        * @description Earliest time of the next payout; null before the first payout or until the pool is set up.
        */
       next_earliest_at_ms: number | null;
-      /** @description The open (not yet final) payout. */
+      /** @description The oldest open (not yet final) payout. */
       open: null | components["schemas"]["PayoutSummary"];
+      /** @description All open payouts, oldest first. Some coins have several at once. */
+      open_payouts: components["schemas"]["PayoutSummary"][];
       /** @description The reason that payouts are paused; null if they are not paused. */
       paused_reason: string | null;
       /** @description The miners that are due for a payout. The largest balances are paid first. */

@@ -1,7 +1,7 @@
 //! Archiving and pruning: keepers in one process, and a cluster of real nodes.
 
-mod coins;
 mod backups;
+mod coins;
 mod keepers;
 mod nodes;
 mod queries;
