@@ -108,7 +108,10 @@ async fn pay(world: &World, block: &Value) -> Result<Value> {
     world.step("node 2 finishes the payout");
     wait::until("the payee's wallet has the payout", DEADLINE, || async {
         world.generate(1).await?;
-        Ok((world.payee_balance().await? > 0).then_some(()))
+        let has_balance = world.payee_balance().await? > 0;
+        // A balance can include a transaction that is in no block yet, but the outputs cannot.
+        let outputs = world.payee.client().unspent_outputs().await?;
+        Ok((has_balance && !outputs.is_empty()).then_some(()))
     })
     .await?;
     world.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;

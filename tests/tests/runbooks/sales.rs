@@ -129,6 +129,13 @@ async fn earn(pool: &Pool, address: &str) -> Result<()> {
         Ok(None)
     })
     .await?;
+    // The ledger can have the block before the daemon does, and the next blocks would orphan it.
+    let blocks = pool.api("/api/v1/blocks?limit=1").await?;
+    let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
+    wait::until("the daemon has the block", DEADLINE, || async {
+        Ok(pool.network.has_block(hash).await?.then_some(()))
+    })
+    .await?;
     mine_until(pool, "the block is settled", "/api/v1/pool", |answer| {
         (answer["totals"]["blocks_maturing"] == 0).then_some(())
     })

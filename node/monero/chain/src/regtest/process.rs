@@ -1,19 +1,20 @@
 //! A child process with an RPC server on loopback.
 
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, mpsc};
 use std::{io, thread};
 
 use serde_json::json;
+use tokio::net::TcpSocket;
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, RegtestError, TIMEOUT};
 use crate::{HttpTransport, Login, Transport, hash::keccak, rpc::Rpc};
 
-/// Another process can take a free port before the program binds it.
+/// Another process can still bind a reserved port by its number.
 const START_ATTEMPTS: u32 = 3;
 const OUTPUT_LINES: usize = 5;
 
@@ -151,8 +152,13 @@ fn spawn(mut command: Command) -> io::Result<Running> {
     Ok(Running { child, _parent })
 }
 
+/// The port stays reserved until this process ends, so also while a program restarts: Linux assigns a
+/// bound port to nobody else, but lets Monero's programs listen on it, because they set `SO_REUSEADDR`.
 pub(super) fn free_port() -> io::Result<u16> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?
-        .local_addr()?
-        .port())
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))?;
+    let port = socket.local_addr()?.port();
+    std::mem::forget(socket);
+    Ok(port)
 }
