@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { look } from "./look.mjs";
 import { change, confirm, enter, region, row } from "./panel.mjs";
 import { button, dialog, field, visit } from "./person.mjs";
-import { startMiner } from "./pool.mjs";
+import { json, startMiner, until } from "./pool.mjs";
 
 /** An address that no other test uses. */
 const MINER = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
@@ -11,15 +11,29 @@ const MINER = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
 export function banTests(world) {
   test("an operator sees a worker's IP address and node, and bans its address and a network", () =>
     visit(world, async function bans(page) {
+      await enter(page, world, 1);
+      await lookUpUnknown(page, world);
       const stop = startMiner(world.pool.stratum(2), MINER, "attic");
       try {
-        await enter(page, world, 1);
+        // Before that, a ban would end with a warning that the address has never mined.
+        await until(
+          "a first share",
+          () => json(`${world.pool.api(1)}/api/v1/miners/${MINER}`),
+          180_000,
+        );
         await banAddress(page, world);
         await banNetwork(page, world);
       } finally {
         stop();
       }
     }));
+}
+
+/** The error quotes the address, which is wider than a phone. */
+async function lookUpUnknown(page, world) {
+  await page.goto(`${world.pool.panel(1)}/panel/miners?id=${MINER}`);
+  await page.getByRole("alert").getByText("has no accepted shares").waitFor();
+  await look(page, "panel-miner-unknown");
 }
 
 async function banAddress(page, world) {

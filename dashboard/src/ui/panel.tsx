@@ -113,7 +113,7 @@ export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unk
   return (
     <div role="alert" className="flex flex-col items-center gap-3 px-5 py-8 text-center">
       <CircleAlert className="text-bad" aria-hidden />
-      <p className="max-w-prose text-sm text-muted">{detail}</p>
+      <p className="max-w-prose text-sm text-muted [overflow-wrap:anywhere]">{detail}</p>
       {onRetry && (
         <Button onClick={() => onRetry()}>
           <RotateCw size={15} aria-hidden /> {common.retry}
