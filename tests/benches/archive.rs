@@ -2,9 +2,11 @@
 //!
 //! `RAFTPOOL_BENCH_MINERS` (1,000) and `RAFTPOOL_BENCH_BLOCKS` (4 per day) set the scale; 20 and 1 suit
 //! an unoptimised build. Both points are a day before a month is archived, so they hold 131 and 130 days
-//! of detail, which is the most that a ledger has.
+//! of detail, which is the most that a ledger has. Samples alternate between the points, so that a
+//! change in the machine's speed affects both.
 
-use std::path::{Path, PathBuf};
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,29 +26,65 @@ use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::{Attachment, BackupRequest, Identity, OnFatal, Store, StoreOptions};
 use raftpool_tests::environment::number;
 use raftpool_tests::history::{History, NEW_YEAR, address};
+use tempfile::TempDir;
 
 const RETENTION_DAYS: u32 = 100;
 /// One month and thirty months, each followed by the retention period.
 const DAYS: [u64; 2] = [131, 1_012];
-const SAMPLES: usize = 5;
-/// How often each sample of a verification is repeated.
-const REPEATS: usize = 5;
-const PAGES: u32 = 200;
+const SAMPLES: usize = 11;
+/// The pages of one sample.
+const PAGES: u64 = 50;
 const PROJECTED_MINERS: f64 = 10_000.0;
 const PROJECTED_DAYS: f64 = 1_096.0;
 
-struct Figures {
-    state_bytes: u64,
+/// A node that has run for some days.
+struct Point {
+    root: TempDir,
+    node: Arc<RaftNode>,
+    history: History,
+    archive: Arc<ArchiveDirectory>,
     archive_bytes: u64,
-    times: Vec<(&'static str, Duration)>,
+    backup: BackupRequest,
+    checkpoint: Option<Checkpoint>,
+}
+
+/// The samples of each measurement at both points.
+#[derive(Default)]
+struct Times(BTreeMap<&'static str, [Vec<Duration>; 2]>);
+
+impl Times {
+    fn add(&mut self, name: &'static str, point: usize, time: Duration) {
+        self.0.entry(name).or_default()[point].push(time);
+    }
 }
 
 #[tokio::main]
 async fn main() -> Result<()> {
     let miners = number("RAFTPOOL_BENCH_MINERS", 1_000)?;
     let blocks = number("RAFTPOOL_BENCH_BLOCKS", 4)?;
-    let young = measure(DAYS[0], (miners, blocks)).await?;
-    let old = measure(DAYS[1], (miners, blocks)).await?;
+    let mut points = [
+        Point::grow(DAYS[0], (miners, blocks)).await?,
+        Point::grow(DAYS[1], (miners, blocks)).await?,
+    ];
+    let mut times = Times::default();
+    for _ in 0..SAMPLES {
+        for (index, point) in points.iter_mut().enumerate() {
+            point.history.pass(1).await?;
+            times.add("Incremental backup", index, point.back_up().await?);
+            times.add("Incremental verification", index, point.verify()?);
+            point.checkpoint = None;
+            times.add("Full verification", index, point.verify()?);
+            times.add("A miner's page", index, point.miner_page(miners)?);
+        }
+    }
+    let archive_bytes = points.each_ref().map(|point| point.archive_bytes);
+    let state_bytes = restart_costs(points, &mut times).await?;
+    report((miners, blocks), state_bytes, archive_bytes, times);
+    Ok(())
+}
+
+fn report(scale: (u64, u64), state_bytes: [u64; 2], archive_bytes: [u64; 2], times: Times) {
+    let (miners, blocks) = scale;
     println!("{miners} miners, each in every block; {blocks} blocks a day; history_days = 100\n");
     println!(
         "| | {} days | {} days | Ratio |\n|---|---|---|---|",
@@ -59,18 +97,13 @@ async fn main() -> Result<()> {
         };
         println!("| {name} | {young:.2} {unit} | {old:.2} {unit} | {ratio} |");
     };
-    let megabytes = |bytes: u64| bytes as f64 / 1e6;
-    let (state, old_state) = (megabytes(young.state_bytes), megabytes(old.state_bytes));
-    let archive = megabytes(old.archive_bytes);
+    let [state, old_state] = state_bytes.map(|bytes| bytes as f64 / 1e6);
+    let [young_archive, archive] = archive_bytes.map(|bytes| bytes as f64 / 1e6);
     row("State", "MB", state, old_state);
-    row("Archive", "MB", megabytes(young.archive_bytes), archive);
-    for ((name, young), (_, old)) in young.times.iter().zip(&old.times) {
-        row(
-            name,
-            "ms",
-            young.as_secs_f64() * 1e3,
-            old.as_secs_f64() * 1e3,
-        );
+    row("Archive", "MB", young_archive, archive);
+    for (name, samples) in times.0 {
+        let [young, old] = samples.map(|times| median(times).as_secs_f64() * 1e3);
+        row(name, "ms", young, old);
     }
     let scale = PROJECTED_MINERS / miners as f64;
     let growth = (old_state - state).max(0.0) / (DAYS[1] - DAYS[0]) as f64;
@@ -81,144 +114,124 @@ async fn main() -> Result<()> {
         "\nLinear projection to three years of 10,000 miners at the same block rate: \
          {state:.0} MB of state and {archive:.0} MB of archive"
     );
-    Ok(())
 }
 
-async fn measure(days: u64, scale: (u64, u64)) -> Result<Figures> {
-    let root = tempfile::tempdir()?;
-    let (data, files) = (root.path().join("data"), root.path().join("archive"));
-    let node = start(&data).await?;
-    let settings = Settings {
-        history_days: RETENTION_DAYS,
-        ..sample_settings()
-    };
-    node.linearize().await?;
-    node.finalize(
-        raftpool_ledger::COMMAND_VERSION,
-        "benchmark",
-        "a new ledger",
-    )
-    .await?;
-    let mut history = History::begin(node.clone(), settings, NEW_YEAR, scale).await?;
-    let directory = Arc::new(ArchiveDirectory::new(&files));
-    let mut keeper = keeper(&node, history.writer.clone(), directory.clone());
-    let mut archive_bytes = 0;
-    for _ in 0..days {
-        history.pass(1).await?;
-        while history.writer.view(|view| view.archive_step())?.is_some() {
-            let report = keeper.round().await;
-            ensure!(report.stalled.is_none(), "{report:?}");
-            archive_bytes = report.size_bytes;
+impl Point {
+    async fn grow(days: u64, scale: (u64, u64)) -> Result<Self> {
+        let root = tempfile::tempdir()?;
+        let files = root.path().join("archive");
+        let node = start(&root.path().join("data")).await?;
+        let settings = Settings {
+            history_days: RETENTION_DAYS,
+            ..sample_settings()
+        };
+        node.linearize().await?;
+        let version = raftpool_ledger::COMMAND_VERSION;
+        node.finalize(version, "benchmark", "a new ledger").await?;
+        let mut history = History::begin(node.clone(), settings, NEW_YEAR, scale).await?;
+        let archive = Arc::new(ArchiveDirectory::new(&files));
+        let mut keeper = keeper(&node, history.writer.clone(), archive.clone());
+        let mut archive_bytes = 0;
+        for _ in 0..days {
+            history.pass(1).await?;
+            while history.writer.view(|view| view.archive_step())?.is_some() {
+                let report = keeper.round().await;
+                ensure!(report.stalled.is_none(), "{report:?}");
+                archive_bytes = report.size_bytes;
+            }
         }
+        let backup = BackupRequest {
+            directory: root.path().join("backups"),
+            made_at_ms: history.writer.now_ms(),
+            program: "bench".into(),
+            kept_max: 2,
+            attachments: vec![Attachment {
+                name: "archive".into(),
+                directory: files,
+            }],
+        };
+        let mut point = Self {
+            root,
+            node,
+            history,
+            archive,
+            archive_bytes,
+            backup,
+            checkpoint: None,
+        };
+        // On a node that has run for two days, every backup replaces an expired one.
+        for _ in 0..=point.backup.kept_max {
+            point.back_up().await?;
+        }
+        point.verify()?;
+        Ok(point)
     }
-    let mut times = daily_costs(&node, &mut history, root.path(), files).await?;
-    times.push(("A miner's page", miner_page(&node, directory, scale.0)?));
-    node.shutdown().await;
-    drop((keeper, history, node));
-    let (mut startups, mut catch_ups, mut state_bytes) = (Vec::new(), Vec::new(), 0);
-    for _ in 0..SAMPLES {
-        let started = Instant::now();
-        let node = start(&data).await?;
-        startups.push(started.elapsed());
-        node.shutdown().await;
-        drop(node);
-        let (took, size_bytes) = catch_up(&data).await?;
-        catch_ups.push(took);
-        state_bytes = size_bytes;
-    }
-    times.push(("Startup", median(startups)));
-    times.push(("A new node's snapshot", median(catch_ups)));
-    Ok(Figures {
-        state_bytes,
-        archive_bytes,
-        times,
-    })
-}
 
-/// A backup and a verification, each one day after the previous one.
-async fn daily_costs(
-    node: &Arc<RaftNode>,
-    history: &mut History,
-    root: &Path,
-    files: PathBuf,
-) -> Result<Vec<(&'static str, Duration)>> {
-    let archive = ArchiveDirectory::new(&files);
-    let mut request = BackupRequest {
-        directory: root.join("backups"),
-        made_at_ms: 0,
-        program: "bench".into(),
-        kept_max: 2,
-        attachments: vec![Attachment {
-            name: "archive".into(),
-            directory: files,
-        }],
-    };
-    // On a node that has run for two days, every backup replaces an expired one.
-    for _ in 0..request.kept_max {
-        request.made_at_ms += 1;
-        let info = node.back_up(request.clone()).await?.info?;
-        ensure!(info.missing.is_empty(), "{:?}", info.missing);
-    }
-    let (mut backups, mut verifications, mut checkpoint) = (Vec::new(), Vec::new(), None);
-    for _ in 0..=SAMPLES {
+    async fn back_up(&mut self) -> Result<Duration> {
         // Backups are hourly by default, so nearly all of them find their files recently verified.
-        request.made_at_ms += 3_600_000;
+        self.backup.made_at_ms += 3_600_000;
         let started = Instant::now();
-        node.back_up(request.clone()).await?;
-        backups.push(started.elapsed());
-        verifications.push(verification(history, &archive, &mut checkpoint)?);
-        history.pass(1).await?;
+        let info = self.node.back_up(self.backup.clone()).await?.info?;
+        ensure!(info.missing.is_empty(), "{:?}", info.missing);
+        Ok(started.elapsed())
     }
-    Ok(vec![
-        ("First verification", verifications.remove(0)),
-        ("Incremental verification", median(verifications)),
-        ("Incremental backup", median(backups.split_off(1))),
-    ])
-}
 
-/// What `raftpool ledger verify` does: returns the median time from a checkpoint, and advances it.
-fn verification(
-    history: &History,
-    archive: &ArchiveDirectory,
-    checkpoint: &mut Option<Checkpoint>,
-) -> Result<Duration> {
-    let (start, mut times) = (checkpoint.take(), Vec::new());
-    for _ in 0..REPEATS {
+    /// What `raftpool ledger verify` does: starts at the checkpoint, and advances it.
+    fn verify(&mut self) -> Result<Duration> {
         let started = Instant::now();
-        let (verified, segments) = history.writer.view(|view| {
-            let verified = view.verify_from(start.as_ref(), &mut |_, _| {})?;
+        let (verified, segments) = self.history.writer.view(|view| {
+            let verified = view.verify_from(self.checkpoint.as_ref(), &mut |_, _| {})?;
             Ok((verified, view.segments()?))
         })?;
         for file in segments.iter().flat_map(|segment| &segment.files) {
-            archive.probe(file)?;
+            self.archive.probe(file)?;
         }
-        times.push(started.elapsed());
         ensure!(verified.violations.is_empty(), "{:?}", verified.violations);
-        *checkpoint = verified.checkpoint;
+        self.checkpoint = verified.checkpoint;
+        Ok(started.elapsed())
     }
-    Ok(median(times))
+
+    fn miner_page(&self, miners: u64) -> Result<Duration> {
+        let cluster = ArchivedCluster::of(self.node.clone(), self.archive.clone());
+        let mut times = Vec::new();
+        for page in 0..PAGES {
+            let miner = address(page * 7 % miners);
+            let started = Instant::now();
+            let rows = read(&*cluster, |state| {
+                let view = LedgerView::new(state);
+                view.miner(&miner)?;
+                view.miner_payouts(&miner, None, 50)?;
+                Ok(view.statement(&miner, None, 50)?.len() + view.credits(&miner, None, 50)?.len())
+            })?;
+            times.push(started.elapsed());
+            ensure!(rows == 100, "{rows} rows");
+        }
+        Ok(median(times))
+    }
 }
 
-fn miner_page(
-    node: &Arc<RaftNode>,
-    directory: Arc<ArchiveDirectory>,
-    miners: u64,
-) -> Result<Duration> {
-    let cluster = ArchivedCluster::of(node.clone(), directory);
-    let mut times = Vec::new();
-    for page in 0..PAGES {
-        let miner = address(u64::from(page) * 7 % miners);
-        let started = Instant::now();
-        let rows = read(&*cluster, |state| {
-            let view = LedgerView::new(state);
-            view.miner(&miner)?;
-            view.miner_payouts(&miner, None, 50)?;
-            Ok(view.statement(&miner, None, 50)?.len() + view.credits(&miner, None, 50)?.len())
-        })?;
-        times.push(started.elapsed());
-        ensure!(rows == 100, "{rows} rows");
+/// Stops the nodes, and measures their startup and snapshots. Returns the sizes of the snapshots.
+async fn restart_costs(points: [Point; 2], times: &mut Times) -> Result<[u64; 2]> {
+    let mut roots = Vec::new();
+    for point in points {
+        point.node.shutdown().await;
+        roots.push(point.root);
     }
-    Ok(median(times))
+    let mut state_bytes = [0; 2];
+    for _ in 0..SAMPLES {
+        for (index, root) in roots.iter().enumerate() {
+            let data = root.path().join("data");
+            let started = Instant::now();
+            let node = start(&data).await?;
+            times.add("Startup", index, started.elapsed());
+            node.shutdown().await;
+            drop(node);
+            let (took, size_bytes) = catch_up(&data).await?;
+            times.add("A new node's snapshot", index, took);
+            state_bytes[index] = size_bytes;
+        }
+    }
+    Ok(state_bytes)
 }
 
 /// Builds a snapshot and installs it in an empty store; returns the time and the snapshot's size.
