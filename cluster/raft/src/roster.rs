@@ -14,6 +14,8 @@ use crate::change::ids_up_to;
 
 /// Round trips of which the shortest counts: the others waited for something else.
 const ROUND_TRIPS: usize = 10;
+/// Fewer do not show the distance: the first includes the TCP and TLS handshakes.
+const ROUND_TRIPS_MIN: usize = 3;
 
 /// What a node id is to the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -168,6 +170,7 @@ impl Roster {
         let all = known.round_trips.iter();
         let members = all.filter(|(id, _)| known.effective.nodes.contains_key(id));
         members
+            .filter(|(_, last)| last.len() >= ROUND_TRIPS_MIN)
             .filter_map(|(id, last)| Some((*id, *last.iter().min()?)))
             .collect()
     }
@@ -271,5 +274,18 @@ mod tests {
         }
         roster.answered(9, ms(5));
         assert_eq!(roster.round_trips(), BTreeMap::from([(2, ms(110))]));
+    }
+
+    #[test]
+    fn slow_first_responses_are_not_reported_as_the_round_trip_time() {
+        let roster = Roster::default();
+        both(&roster, &stored(4, &[1, 2], 0));
+        let ms = Duration::from_millis;
+        for within in [143, 130] {
+            roster.answered(2, ms(within));
+            assert_eq!(roster.round_trips(), BTreeMap::new());
+        }
+        roster.answered(2, ms(2));
+        assert_eq!(roster.round_trips(), BTreeMap::from([(2, ms(2))]));
     }
 }

@@ -145,8 +145,14 @@ async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     assert!(changed.is_err(), "another leader or term: {before:?}");
     credit(&through, 2).await.unwrap();
     assert_eq!(through.leadership(), before);
+    let sampled = async {
+        while through.status().round_trips.len() < 2 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    let sampled = tokio::time::timeout(Duration::from_secs(60), sampled).await;
     let measured = through.status().round_trips;
-    assert!(measured.len() == 2, "{measured:?}");
+    assert!(sampled.is_ok(), "{measured:?}");
     assert!(
         measured.values().all(|time| *time >= 2 * DELAY),
         "{measured:?}"
