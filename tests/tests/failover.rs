@@ -52,15 +52,19 @@ async fn stored_difficulty(pool: &ClusterPool, node: u64) -> Result<u64> {
     Ok(difficulty.unwrap_or(0))
 }
 
-/// Sends one share for the newest job, and counts the jobs that come before its answer.
-async fn jobs_until_answered(miner: &mut ScriptedMiner) -> Result<usize> {
+async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
     // What came while nobody read is old.
     while miner
         .read_within(Duration::from_millis(20))
         .await?
         .is_some()
     {}
-    miner.submit_fresh(1).await?;
+    miner.submit_fresh(1).await
+}
+
+/// Sends one share for the newest job, and counts the jobs that come before its answer.
+async fn jobs_until_answered(miner: &mut ScriptedMiner) -> Result<usize> {
+    submit_for_newest_job(miner).await?;
     let mut jobs = 0;
     while miner.unanswered() > 0 {
         let message = miner.read_one(PATIENCE).await?;
@@ -80,13 +84,21 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
         jobs_until_answered(&mut miner).await?;
         miners.push(miner);
     }
+    // An election can end before the next job is due, so the second voter holds it up.
+    let voter = pool.member(others[1])?;
+    voter.process.freeze().await?;
     pool.member(leader)?.process.kill().await;
-    for (node, miner) in others.iter().zip(&mut miners) {
-        let jobs = jobs_until_answered(miner).await?;
+    let waiting = &mut miners[0];
+    submit_for_newest_job(waiting).await?;
+    for _ in 0..2 {
+        while waiting.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
+    }
+    ensure!(waiting.unanswered() == 1, "{:?}", waiting.refused);
+    voter.process.thaw().await?;
+    waiting.read_answers().await?;
+    jobs_until_answered(&mut miners[1]).await?;
+    for (node, miner) in others.iter().zip(&miners) {
         ensure!(miner.accepted == 2, "node {node}: {:?}", miner.refused);
-        println!("node {node}: {jobs} jobs until the next share was accepted");
-        // The first of the two waits out the election.
-        ensure!(*node != others[0] || jobs >= 2, "node {node}: {jobs} jobs");
     }
     Ok(())
 }
