@@ -26,7 +26,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_devnet::Dialect;
 use serde_json::json;
 
-use crate::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use crate::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, SHORT_ELECTION_TIMEOUT_MS};
 use crate::processes::PoolOptions;
 use crate::{environment, wait};
 
@@ -80,6 +80,7 @@ impl RunOptions {
                     ..PoolOptions::default()
                 },
                 has_clock_file: true,
+                election_timeout_ms: SHORT_ELECTION_TIMEOUT_MS,
                 seed,
                 ..ClusterOptions::default()
             },
@@ -104,6 +105,7 @@ impl RunOptions {
             cluster: ClusterOptions {
                 snapshot_entries: 100_000,
                 log_entries_kept: 50_000,
+                election_timeout_ms: SHORT_ELECTION_TIMEOUT_MS,
                 seed,
                 ..ClusterOptions::default()
             },

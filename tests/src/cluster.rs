@@ -33,6 +33,10 @@ pub use member::{Member, copy_all, free_address};
 /// Longest time a cluster may need to be healthy again when nothing disturbs it any more.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);
 
+/// For tests that replace many leaders and tolerate unplanned elections: a silent leader is replaced
+/// after 0.9 to 1.4 s.
+pub const SHORT_ELECTION_TIMEOUT_MS: u64 = 400;
+
 /// How a cluster is made.
 #[derive(Debug, Clone)]
 pub struct ClusterOptions {
@@ -72,10 +76,10 @@ impl Default for ClusterOptions {
         Self {
             nodes: 3,
             pool: PoolOptions::default(),
-            // Slower than usual, because all processes of a test share few cores: a lost leader
-            // is replaced after 0.9 to 1.4 s.
+            // All processes of a test share few cores, so a leader must outlast a stall of 2 s. A
+            // silent one is replaced after 2.2 to 3.4 s, a killed one in a plain cluster at once.
             heartbeat_ms: 150,
-            election_timeout_ms: 400,
+            election_timeout_ms: 1_000,
             // Small enough that snapshots are made all the time and that a node which was away
             // for some seconds needs one.
             snapshot_entries: 200,
@@ -243,16 +247,15 @@ impl ClusterPool {
 
     /// As `leader`, but without waiting; `None` when nobody knows one.
     pub async fn leader_now(&self) -> Option<u64> {
-        let mut newest = (0, None);
+        let mut newest: (u64, Option<u64>) = (0, None);
         for member in self.running().await {
             let Ok(answer) = member.process.api("/api/v1/pool").await else {
                 continue;
             };
             let node = &answer["node"];
             let (term, leader) = (node["term"].as_u64()?, node["leader_id"].as_u64());
-            if term >= newest.0 {
-                newest = (term, leader.or(newest.1));
-            }
+            // A known leader outranks none in the same term, but not in a later one.
+            newest = newest.max((term, leader));
         }
         newest.1
     }

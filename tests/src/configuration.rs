@@ -38,7 +38,7 @@ pub struct MemberSettings {
 
 /// The file of a node that runs alone.
 pub fn alone(options: &PoolOptions, network: &DevnetAddresses, password_file: &Path) -> String {
-    let node = format!("data_directory = \"data\"\n{DRAINING}");
+    let node = format!("data_directory = \"data\"\n{}", draining(options));
     common(options, network, password_file, None, 1).replace(NODE, &node)
         + &further(options, password_file)
 }
@@ -51,8 +51,10 @@ pub fn member(
     settings: &MemberSettings,
 ) -> String {
     let node = format!(
-        "id = {}\ndata_directory = \"{}\"\n{DRAINING}",
-        settings.node_id, settings.data_directory
+        "id = {}\ndata_directory = \"{}\"\n{}",
+        settings.node_id,
+        settings.data_directory,
+        draining(options)
     );
     let peers: Vec<String> = settings.peers.iter().map(ToString::to_string).collect();
     let cluster = format!(
@@ -106,8 +108,12 @@ fn further(options: &PoolOptions, password_file: &Path) -> String {
 }
 
 /// Short enough for a test, long enough to be seen.
-const DRAINING: &str =
-    "drain_wait_ms = 500\ndrain_over_ms = 500\nstop_wait_ms = 500\nstop_over_ms = 500\n";
+fn draining(options: &PoolOptions) -> String {
+    format!(
+        "drain_wait_ms = 500\ndrain_over_ms = 500\nstop_wait_ms = {}\nstop_over_ms = 500\n",
+        options.stop_wait_ms
+    )
+}
 
 /// The port that miners use on a host of its own.
 pub const STRATUM_PORT: u16 = 5_077;

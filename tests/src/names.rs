@@ -11,6 +11,8 @@ use tokio::net::UdpSocket;
 
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// How often a query is sent before the server is considered silent.
+const ATTEMPTS: u32 = 5;
 /// Longest wait of a resolver before it asks the next server; what resolvers usually wait.
 const RESOLVER_PATIENCE: Duration = Duration::from_secs(1);
 
@@ -29,7 +31,12 @@ pub fn question(name: &str, kind: RecordType) -> Result<Vec<u8>> {
 /// # Errors
 /// When there is no socket, or the answer is none.
 pub async fn ask(server: SocketAddr, name: &str, kind: RecordType) -> Result<Option<Message>> {
-    ask_within(server, name, kind, PATIENCE).await
+    for _ in 0..ATTEMPTS {
+        if let Some(response) = ask_within(server, name, kind, PATIENCE).await? {
+            return Ok(Some(response));
+        }
+    }
+    Ok(None)
 }
 
 /// What an answer holds, in text.

@@ -52,6 +52,8 @@ pub struct PoolOptions {
     pub pplns_fee_bps: u32,
     /// Longest wait for one answer of the wallet.
     pub wallet_timeout_ms: u64,
+    /// How long a node reports not ready after SIGTERM before it disconnects its miners.
+    pub stop_wait_ms: u64,
     /// Threads of a node that check shares.
     pub verifier_threads: usize,
     /// There is a second listener, for getwork, and miners may use TLS on the same ports; the certificate is the one of [`crate::tls`].
@@ -82,6 +84,7 @@ impl Default for PoolOptions {
             payout_interval_ms: 200,
             pplns_fee_bps: 100,
             wallet_timeout_ms: 5_000,
+            stop_wait_ms: 500,
             verifier_threads: 1,
             has_tls: false,
             has_dns: false,

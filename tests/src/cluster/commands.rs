@@ -162,6 +162,7 @@ impl ClusterPool {
         wait::until("the cluster is healthy", deadline, || async {
             let health = self.health().await?;
             if health.is_healthy {
+                self.check_listeners(&health).await?;
                 return Ok(Some(health));
             }
             let problems = health.status["problems"].to_string();
@@ -172,6 +173,24 @@ impl ClusterPool {
             bail!("{}", health.status)
         })
         .await
+    }
+
+    /// A status can be a second old and predate a restart, and a node reports that it serves miners
+    /// before it writes their listeners to its addresses file.
+    async fn check_listeners(&self, health: &Health) -> Result<()> {
+        for member in self.running().await {
+            let mut nodes = health.status["nodes"].as_array().into_iter().flatten();
+            let is_serving = nodes.any(|node| node["id"] == member.id && node["serving"] == true);
+            let addresses = member.process.addresses();
+            let is_listening =
+                addresses.is_some_and(|known| !known.stratum.is_empty() || !known.coins.is_empty());
+            ensure!(
+                is_listening || !is_serving,
+                "node {} has no listener for miners yet",
+                member.id
+            );
+        }
+        Ok(())
     }
 }
 

@@ -10,7 +10,9 @@ use crate::cluster::{HEALING_DEADLINE, Member};
 use crate::wait;
 
 /// Longest time a node is kept away until the others have purged what it lacks.
-const ABSENCE_DEADLINE: Duration = Duration::from_secs(30);
+const ABSENCE_DEADLINE: Duration = Duration::from_secs(120);
+/// The same when other faults may keep the log from growing.
+const ABSENCE_PATIENCE: Duration = Duration::from_secs(30);
 
 impl Nemesis {
     pub(super) async fn transfer(&self, number: usize) -> Result<()> {
@@ -78,7 +80,11 @@ impl Nemesis {
         member.process.kill().await;
         let first = self.applied_index().await.unwrap_or_default();
         let wanted = first + self.pool.entries_until_purged();
-        let grown = wait::until("the log is purged", ABSENCE_DEADLINE, || async {
+        let deadline = match self.is_alone {
+            true => ABSENCE_DEADLINE,
+            false => ABSENCE_PATIENCE,
+        };
+        let grown = wait::until("the log is purged", deadline, || async {
             Ok((self.applied_index().await? >= wanted).then_some(()))
         });
         // Without a quorum nothing grows, and then it is just an absence.

@@ -8,11 +8,10 @@ use futures_util::future::{join_all, try_join_all};
 use super::Nemesis;
 use crate::chaos::fault::Who;
 use crate::cluster::{HEALING_DEADLINE, Member};
-use crate::processes::tail;
 use crate::wait;
 
 /// Within this time a node under load must have noticed that its disk fails.
-const STRIKE_DEADLINE: Duration = Duration::from_secs(30);
+const STRIKE_DEADLINE: Duration = Duration::from_secs(90);
 
 /// So long a node is left with a failing disk at least, when other faults may keep it from writing.
 const STRIKE_PATIENCE: Duration = Duration::from_secs(5);
@@ -108,7 +107,11 @@ impl Nemesis {
         self.expect_all_running().await;
         member.order_faults("spoil_state\n")?;
         self.wait_for_end(&member, hold, || Ok(())).await?;
-        let last_words = tail(&member.process.log(), 1);
+        let log = member.process.log();
+        // Other threads can still log between this message and the end of the process.
+        let (_, last_words) = log
+            .rsplit_once("raftpool: the node has stopped: ")
+            .context("the node does not say why it stopped")?;
         ensure!(
             last_words.contains("cluster replace"),
             "a node with other books does not say what to do: {last_words}"

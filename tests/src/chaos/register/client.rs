@@ -24,6 +24,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 /// once, so that a read tells which write it saw.
 const FIRST_VALUE: u32 = 2;
 const LAST_VALUE: u32 = 255;
+/// An election can leave the outcome of the first write unknown.
+const FIRST_WRITE_ATTEMPTS: u32 = 5;
 
 /// How much is asked.
 #[derive(Debug, Clone)]
@@ -158,10 +160,14 @@ impl Client {
         let (status, answer) = self.get(id, socket.clone()).await?;
         ensure!(status == StatusCode::OK, "settings: {status} {answer}");
         self.settings = answer["settings"].clone();
-        self.write(id, socket).await?;
-        let (_, written, unknown) = self.history.counts();
-        ensure!((written, unknown) == (1, 0), "the register cannot be set");
-        Ok(())
+        for _ in 0..FIRST_WRITE_ATTEMPTS {
+            self.write(id, socket.clone()).await?;
+            let (_, written, unknown) = self.history.counts();
+            if written > unknown {
+                return Ok(());
+            }
+        }
+        anyhow::bail!("the register cannot be set")
     }
 
     async fn write(&mut self, id: u64, socket: PathBuf) -> Result<()> {
