@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::random;
 use raftpool_tests::story::credited_by_worker;
+use raftpool_tests::wait;
 use rand::Rng;
 
 /// What became of one connection's shares.
@@ -46,6 +47,16 @@ async fn mine(pool: std::net::SocketAddr, worker: String, depth: u64) -> Tally {
     tally
 }
 
+/// A miner sends more than `depth` shares only after it has read a response.
+async fn wait_until_acknowledged(pool: &Pool, depth: u64) -> Result<()> {
+    wait::until("a share is acknowledged", DEADLINE, || async {
+        let credited = credited_by_worker(&pool.node, MINERS[0]).await?;
+        Ok(credited.into_values().find(|shares| *shares > depth))
+    })
+    .await
+    .map(drop)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
     let mut random = random::seeded();
@@ -59,6 +70,10 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
         let tasks: Vec<_> = (0..3)
             .map(|n| tokio::spawn(mine(pool.stratum(), format!("r{round}c{n}"), depth)))
             .collect();
+        // On a busy machine, every kill could otherwise precede the first response.
+        if round == 0 {
+            wait_until_acknowledged(&pool, depth).await?;
+        }
         // The moment of the crash is the point of the test, so this one wait is by the clock.
         tokio::time::sleep(Duration::from_millis(random.random_range(1..400))).await;
         pool.kill_node().await;

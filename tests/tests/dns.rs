@@ -47,6 +47,36 @@ async fn ask_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Resul
     Ok(Message::from_vec(&answer)?)
 }
 
+/// A response over TCP with all three nodes; a node that stalls is left out for a moment.
+async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
+    wait::until("the name points to all nodes", DEADLINE, || async {
+        let response = ask_over_tcp(server, "pool.example.", kind).await?;
+        Ok((texts(&response).len() == ALL.len()).then_some(response))
+    })
+    .await
+}
+
+/// Sends twice the limit per second without waiting, so that the rate does not depend on the round-trip
+/// time, and returns the truncated responses.
+async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
+    let socket = UdpSocket::bind("127.0.0.1:0").await?;
+    let question = question("pool.example.", RecordType::A)?;
+    for _ in 0..200 {
+        socket.send_to(&question, server).await?;
+    }
+    let (mut truncated, mut buffer) = (Vec::new(), [0; 2_048]);
+    loop {
+        let received = socket.recv_from(&mut buffer);
+        let Ok(received) = tokio::time::timeout(Duration::from_millis(200), received).await else {
+            return Ok(truncated);
+        };
+        let message = Message::from_vec(&buffer[..received?.0])?;
+        if message.metadata.truncation {
+            truncated.push(message);
+        }
+    }
+}
+
 async fn points_to(server: SocketAddr, wanted: &[&str]) -> Result<()> {
     wait::until("the name points to the right nodes", DEADLINE, || async {
         let answer = ask(server, "pool.example.", RecordType::A).await?;
@@ -92,7 +122,7 @@ async fn questions_are_answered_by_the_book_and_not_without_bounds() -> Result<(
     let pool = three_nodes().await?;
     let server = server(&pool, 1)?;
     points_to(server, &ALL).await?;
-    let answer = ask_over_tcp(server, "pool.example.", RecordType::AAAA).await?;
+    let answer = all_over_tcp(server, RecordType::AAAA).await?;
     ensure!(answer.answers.len() == 3, "{answer}");
     ensure!(answer.metadata.authoritative && !answer.metadata.recursion_available);
     ensure!(answer.answers.iter().all(|record| record.ttl == 20));
@@ -113,26 +143,11 @@ async fn questions_are_answered_by_the_book_and_not_without_bounds() -> Result<(
     ensure!(authority.answers.len() == 2 && authority.additionals.len() == 4);
 
     // Far more than one source may ask: some are sent to TCP, which goes on to answer.
-    let socket = UdpSocket::bind("127.0.0.1:0").await?;
-    let question = question("pool.example.", RecordType::A)?;
-    let (mut truncated, mut buffer) = (0, [0; 2_048]);
-    for _ in 0..1_000 {
-        socket.send_to(&question, server).await?;
-        let received = socket.recv_from(&mut buffer);
-        let Ok(received) = tokio::time::timeout(Duration::from_millis(50), received).await else {
-            continue;
-        };
-        let message = Message::from_vec(&buffer[..received?.0])?;
-        if message.metadata.truncation {
-            ensure!(message.answers.is_empty());
-            truncated += 1;
-        }
-        if truncated > 3 {
-            break;
-        }
-    }
-    ensure!(truncated > 3, "{truncated} answers were truncated");
-    let answer = ask_over_tcp(server, "pool.example.", RecordType::A).await?;
-    ensure!(texts(&answer).len() == 3);
-    Ok(())
+    let truncated = wait::until("responses are truncated", DEADLINE, || async {
+        let truncated = truncated_in_burst(server).await?;
+        Ok((truncated.len() > 3).then_some(truncated))
+    })
+    .await?;
+    ensure!(truncated.iter().all(|message| message.answers.is_empty()));
+    all_over_tcp(server, RecordType::A).await.map(drop)
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use raftpool_tests::chaos::{Habit, Load, LoadOptions};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::holds;
@@ -25,8 +25,12 @@ struct Scene {
 
 impl Scene {
     async fn start() -> Result<Self> {
+        Self::start_with(PoolOptions::default()).await
+    }
+
+    async fn start_with(pool: PoolOptions) -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
-            pool: PoolOptions::default(),
+            pool,
             is_plain: true,
             ..ClusterOptions::default()
         })
@@ -65,12 +69,39 @@ impl Scene {
         .await
     }
 
+    /// Connects miners that stay until they are disconnected. A drain disconnects the first miner at
+    /// once, so it takes most of its period only on a node with several.
+    async fn add_idle_miners(&self, id: u64) -> Result<()> {
+        let stratum = self.member(id)?.process.stratum();
+        let stratum = stratum.context("the node serves no miners")?;
+        for _ in 0..8 {
+            let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "idle", "x").await?;
+            tokio::spawn(async move { while miner.read_one(DEADLINE).await.is_ok() {} });
+        }
+        Ok(())
+    }
+
     async fn is_ready(&self, id: u64, wanted: u16) -> Result<()> {
+        self.responds(id, READY, wanted).await
+    }
+
+    async fn responds(&self, id: u64, path: &str, wanted: u16) -> Result<()> {
         let process = &self.member(id)?.process;
         wait::until("readiness follows", DEADLINE, || async {
-            Ok((process.probe(READY).await? == wanted).then_some(()))
+            Ok((process.probe(path).await? == wanted).then_some(()))
         })
         .await
+    }
+
+    /// Readiness alone is no evidence of a drain: it also fails while a quorum responds slowly.
+    async fn is_draining(&self, id: u64) -> Result<()> {
+        let process = &self.member(id)?.process;
+        wait::until("the node drains", DEADLINE, || async {
+            Ok((process.metric("raftpool_node_draining").await? == 1.0).then_some(()))
+        })
+        .await?;
+        ensure!(process.probe(READY).await? == 503, "node {id} is ready");
+        Ok(())
     }
 
     /// What everybody is told of how far a node is.
@@ -103,14 +134,15 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     let other = drained % 3 + 1;
     let process = &scene.member(drained)?.process;
     let address = process.stratum();
-    ensure!(process.probe(READY).await? == 200);
-    ensure!(process.probe("/readyz?for=leader").await? == 200);
+    scene.is_ready(drained, 200).await?;
+    scene.responds(drained, "/readyz?for=leader", 200).await?;
+    scene.add_idle_miners(drained).await?;
 
     let draining = scene.member(drained)?;
     let told = tokio::task::spawn_blocking(move || {
-        draining.process.tell(&["node", "drain"], &["--over", "3s"])
+        draining.process.tell(&["node", "drain"], &["--over", "5s"])
     });
-    scene.is_ready(drained, 503).await?;
+    scene.is_draining(drained).await?;
     let connections = scene.connections(drained).await?;
     println!("not ready, with {connections} connections");
     let refusal = scene.member(other)?;
@@ -130,12 +162,12 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
     scene.is_mined_at(other).await?;
     wait::until("the others tell of it", DEADLINE, || async {
+        let table = scene.pool.health().await?;
+        holds(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
         let phase = scene.phase_of(drained, other).await?;
         Ok((phase == "drained").then_some(()))
     })
     .await?;
-    let table = scene.pool.health().await?;
-    holds(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
     let newcomer = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
     let newcomer = tokio::time::timeout(Duration::from_secs(20), newcomer).await?;
     let refused = newcomer.err().map(|error| format!("{error:#}"));
@@ -161,12 +193,17 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> Result<()> {
-    let scene = Scene::start().await?;
+    let scene = Scene::start_with(PoolOptions {
+        // The node can be seen to be not ready only until it exits.
+        stop_wait_ms: 3_000,
+        ..PoolOptions::default()
+    })
+    .await?;
     let stopped = scene.pool.leader().await?;
     let other = stopped % 3 + 1;
     let process = &scene.member(stopped)?.process;
     process.terminate().await?;
-    scene.is_ready(stopped, 503).await?;
+    scene.is_draining(stopped).await?;
     let code = process.exit_code().await?;
     ensure!(code == Some(0), "exit code {code:?}: {}", process.log());
     for phase in ["waiting", "leaving", "drained"] {
@@ -194,21 +231,27 @@ async fn a_second_signal_stops_a_node_at_once() -> Result<()> {
     scene.pool.wait_healthy(HEALING_DEADLINE).await?;
     scene.is_ready(1, 200).await?;
     process.terminate().await?;
-    scene.is_ready(1, 503).await?;
+    scene.is_draining(1).await?;
     process.terminate().await?;
     let code = process.exit_code().await?;
     ensure!(code == Some(0), "exit code {code:?}: {}", process.log());
     scene.nothing_is_lost(2).await
 }
 
-/// The script, over all nodes of a pool. The old program is a wrapper of the new one, so that the
+/// A wrapper of the binary. Hashing and copying the debug binary itself would starve the nodes.
+fn wrapper(version: &str) -> Result<String> {
+    let program = executable()?.display().to_string();
+    Ok(format!("#!/bin/sh\n# {version}\nexec '{program}' \"$@\"\n"))
+}
+
+/// The script, over all nodes of a pool. The old and the new program are different wrappers, so that the
 /// script has something to replace; the nodes themselves run the same program before and after.
 fn upgrade(pool: &ClusterPool) -> Result<Command> {
-    let program = executable()?;
     for member in pool.members() {
-        let wrapper = format!("#!/bin/sh\nexec '{}' \"$@\"\n", program.display());
-        write_program(&member.program(), &wrapper)?;
+        write_program(&member.program(), &wrapper("old")?)?;
     }
+    let program = pool.root().join("new-program");
+    write_program(&program, &wrapper("new")?)?;
     script(pool, &program)
 }
 
@@ -230,7 +273,7 @@ async fn the_upgrade_script_takes_every_node_in_turn_and_no_share_is_lost() -> R
     )?;
     let last = said.lines().rfind(|line| line.contains("restarting"));
     holds(last.unwrap_or_default(), &format!("node {leader}:"))?;
-    let program = std::fs::read(executable()?)?;
+    let program = wrapper("new")?.into_bytes();
     for member in scene.pool.members() {
         let installed = std::fs::read(member.program())?;
         ensure!(installed == program, "node {} has the old one", member.id);

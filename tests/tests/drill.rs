@@ -35,6 +35,13 @@ struct Drill {
     load: Load,
 }
 
+/// The miners of one node.
+struct Miners {
+    numbers: BTreeSet<u64>,
+    /// Precedes the list and the fault, so that no move to another node is too early to count.
+    listed_at: Instant,
+}
+
 impl Drill {
     async fn begin(hosts: Hosts) -> Result<Self> {
         let seed = seeded().random();
@@ -94,8 +101,8 @@ impl Drill {
 
     /// Waits until no other node's name server points to a node, and until the miners that it had
     /// work elsewhere; prints both.
-    async fn is_left(&self, id: u64, miners: &BTreeSet<u64>, what: &str) -> Result<()> {
-        let started = Instant::now();
+    async fn is_left(&self, id: u64, miners: &Miners, what: &str) -> Result<()> {
+        let (started, miners) = (miners.listed_at, &miners.numbers);
         let others: Vec<u64> = (1..=3).filter(|other| *other != id).collect();
         for asked in &others {
             self.name_points_to(&others, *asked).await?;
@@ -117,16 +124,17 @@ impl Drill {
     }
 
     /// A node that leads and has miners, or any that has.
-    async fn busy_leader(&self) -> Result<(u64, BTreeSet<u64>)> {
+    async fn busy_leader(&self) -> Result<(u64, Miners)> {
         let leader = self.pool.leader().await?;
         let busiest = (1..=3).max_by_key(|id| self.miners_at(*id).len());
         let chosen = match self.miners_at(leader).is_empty() {
             true => busiest.context("a node")?,
             false => leader,
         };
-        let miners = self.miners_at(chosen);
-        ensure!(!miners.is_empty(), "nobody mines at node {chosen}");
-        Ok((chosen, miners))
+        let listed_at = Instant::now();
+        let numbers = self.miners_at(chosen);
+        ensure!(!numbers.is_empty(), "nobody mines at node {chosen}");
+        Ok((chosen, Miners { numbers, listed_at }))
     }
 
     async fn is_whole_again(&self) -> Result<()> {

@@ -14,6 +14,7 @@ use raftpool_tests::cluster::{
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
+use raftpool_tests::story::{Through, find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -23,15 +24,25 @@ const BLOCK_EVERY_MS: u64 = 150;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
-    let pool = ClusterPool::start(ClusterOptions {
+    let pool = three_nodes_on_idle_chain(pool).await?;
+    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
+    Ok(pool)
+}
+
+/// On a growing chain, a stall of half a second makes a share stale or orphans a block.
+async fn three_nodes_on_idle_chain(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
+    ClusterPool::start(ClusterOptions {
         pool,
         is_plain: true,
         ..ClusterOptions::default()
     })
-    .await?;
-    let moving = json!({"every_ms": BLOCK_EVERY_MS});
-    pool.network.control("auto_mine", moving).await?;
-    Ok(pool)
+    .await
+}
+
+/// `None` stops the chain.
+async fn auto_mine(pool: &ClusterPool, every_ms: Option<u64>) -> Result<()> {
+    let pace = json!({"every_ms": every_ms});
+    pool.network.control("auto_mine", pace).await.map(drop)
 }
 
 async fn connect(pool: &ClusterPool, node: u64, worker: &str) -> Result<ScriptedMiner> {
@@ -93,13 +104,20 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
+    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
     let mut miner = connect(&pool, 1, "lonely").await?;
     jobs_until_answered(&mut miner).await?;
     for node in [2, 3] {
         pool.member(node)?.process.kill().await;
     }
-    let jobs = jobs_until_answered(&mut miner).await?;
+    miner.submit_fresh(1).await?;
+    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
+    let mut jobs = 0;
+    while miner.unanswered() > 0 {
+        let message = miner.read_one(PATIENCE).await?;
+        jobs += usize::from(message["method"] == json!("mining.notify"));
+    }
+    auto_mine(&pool, None).await?;
     ensure!(jobs >= 10, "{jobs} jobs");
     let refused = miner.refused.last().context("a refusal")?;
     ensure!(refused.contains("no quorum"), "{refused}");
@@ -130,7 +148,9 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
     let reached = miner.difficulty;
     // The report of a difficulty follows the share within seconds, and is then on all nodes.
     wait::until("the difficulty is in the ledger", DEADLINE, || async {
-        Ok((stored_difficulty(&pool, 2).await? >= reached).then_some(()))
+        let second = stored_difficulty(&pool, 2).await?;
+        let third = stored_difficulty(&pool, 3).await?;
+        Ok((second.min(third) >= reached).then_some(()))
     })
     .await?;
     nonces.insert(miner.extra_nonce.clone());
@@ -161,15 +181,11 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others() -> Result<()> {
-    const NETWORK_DIFFICULTY: u64 = 24;
-    let pool = three_nodes(PoolOptions {
-        network_difficulty: NETWORK_DIFFICULTY,
-        stable_depth: 6,
-        share_difficulty: 4,
-        hashing: true,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool = three_nodes_on_idle_chain(hashing_options()).await?;
+    let network = &pool.network;
+    network
+        .control("produce_blocks", json!({"count": 1}))
+        .await?;
     let cut_off = pool.member(3)?;
     ensure!(cut_off.process.stop().await, "node 3 did not stop cleanly");
     let file = cut_off.process.config_file();
@@ -183,9 +199,9 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     })
     .await?;
 
-    let mut miner = connect(&pool, 3, "remote").await?;
-    miner.mine(NETWORK_DIFFICULTY).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    let node = &cut_off.process;
+    find_block(Through { network, node }).await?;
+    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
     let settled = wait::until("the block is settled", DEADLINE, || async {
         let blocks = pool
             .member(1)?
@@ -197,10 +213,12 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     })
     .await?;
     ensure!(settled["height"].is_u64(), "{settled}");
-    let status = pool.health().await?.status;
-    let problems = status["problems"].to_string();
-    ensure!(problems.contains("no local daemon is usable"), "{problems}");
-    Ok(())
+    wait::until("the missing daemon is reported", DEADLINE, || async {
+        let problems = pool.health().await?.status["problems"].to_string();
+        ensure!(problems.contains("no local daemon is usable"), "{problems}");
+        Ok(Some(()))
+    })
+    .await
 }
 
 /// Replaces a text in the configuration of a node, which must be there.
@@ -213,7 +231,7 @@ fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
+    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
     let (before, now) = (moved.address().to_string(), free_address()?.to_string());
@@ -237,7 +255,7 @@ async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Resul
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
+    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
     let original = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(original.process.stop().await, "it did not stop cleanly");
     let place = pool.root().join("copy");
