@@ -8,6 +8,8 @@ use raftpool_tests::story::{
 };
 use serde_json::json;
 
+use crate::runbooks::mine_block;
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_share_becomes_a_confirmed_payout_and_a_restart_goes_on() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
@@ -61,7 +63,7 @@ async fn a_solo_block_pays_its_finder_alone_and_an_orphan_pays_nobody() -> Resul
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let mut solo = ScriptedMiner::connect(pool.stratum(), MINERS[1], "w", "scheme=solo").await?;
-    solo.mine(24).await?;
+    mine_block(&pool, &mut solo).await?;
     ensure!(solo.accepted == 1, "refused: {:?}", solo.refused);
     let blocks = pool.api("/api/v1/blocks").await?;
     ensure!(blocks["items"][0]["scheme"] == json!("solo"), "{blocks}");

@@ -8,11 +8,14 @@
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::PayoutPoint;
 use raftpool_tests::command::{holds, run};
-use raftpool_tests::processes::Pool;
+use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::story::{
     audit_payouts, find_block, hashing_options, mine_until, mine_until_quiet,
 };
+use raftpool_tests::wait;
 use serde_json::{Value, json};
+
+use crate::runbooks::wait_for_current_template;
 
 /// Steps that an undisturbed block and payout pass.
 fn passed_points() -> impl Iterator<Item = PayoutPoint> {
@@ -35,7 +38,6 @@ fn passed_points() -> impl Iterator<Item = PayoutPoint> {
 async fn killed_before_and_after_each_step_it_is_paid_once() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    pool.control("auto_mine", json!({"every_ms": 100})).await?;
     for (round, point) in passed_points().enumerate() {
         pool.stop_node().await;
         pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())])
@@ -43,7 +45,12 @@ async fn killed_before_and_after_each_step_it_is_paid_once() -> Result<()> {
         find_block(&pool)
             .await
             .with_context(|| format!("{point}: find a block"))?;
-        pool.node_ends()
+        // The chain grows only now, so it can neither orphan the block nor end the node too early.
+        let ended = wait::until("the node ends", DEADLINE, || async {
+            pool.control("produce_blocks", json!({"count": 1})).await?;
+            Ok((!pool.node.is_running().await).then_some(()))
+        });
+        ended
             .await
             .with_context(|| format!("the node passed no {point}"))?;
         pool.start_node(&[]).await?;
@@ -83,8 +90,11 @@ async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<(
     pool.control("produce_blocks", json!({"count": 2})).await?;
     for (round, (endpoint, method, kind)) in faults.into_iter().enumerate() {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": kind, "count": 1});
-        pool.control("fault", fault.clone()).await?;
+        // The node gets no templates while a fault keeps its daemon unhealthy.
+        wait_for_current_template(&pool).await?;
         find_block(&pool).await?;
+        // Any earlier, the fault could strike the request with which the test checks the block.
+        pool.control("fault", fault.clone()).await?;
         mine_until_quiet(&pool)
             .await
             .with_context(|| format!("with {fault}"))?;
@@ -114,8 +124,10 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
         (answer["payouts"]["open"]["status"] == json!("signed")).then_some(())
     })
     .await?;
-    pool.api_until("it is in the mempool", "/api/v1/pool", |_| Some(()))
-        .await?;
+    wait::until("it is in the mempool", DEADLINE, || async {
+        Ok((pool.network_state().await?["mempool"] != json!([])).then_some(()))
+    })
+    .await?;
     pool.control("drop_mempool", json!({})).await?;
     pool.control("stall_execution", json!({"on": false}))
         .await?;
@@ -129,14 +141,10 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
             .as_array()
             .is_some_and(|executed| executed.len() == 2)
     };
-    raftpool_tests::wait::until(
-        "an execution",
-        raftpool_tests::processes::DEADLINE,
-        || async {
-            pool.control("produce_blocks", json!({"count": 1})).await?;
-            Ok(is_executed(&pool.network_state().await?).then_some(()))
-        },
-    )
+    wait::until("an execution", DEADLINE, || async {
+        pool.control("produce_blocks", json!({"count": 1})).await?;
+        Ok(is_executed(&pool.network_state().await?).then_some(()))
+    })
     .await?;
     pool.control("rewind", json!({"count": 2})).await?;
     mine_until_quiet(&pool).await?;
@@ -166,14 +174,10 @@ async fn a_payout_that_does_not_move_says_why_everywhere_within_a_minute() -> Re
     .await?;
     let node = &pool.node;
     // What nodes say of each other is up to a second old.
-    raftpool_tests::wait::until(
-        "the status says why",
-        raftpool_tests::processes::DEADLINE,
-        || async {
-            let told = node.tell(&["payout", "status"], &[])?;
-            Ok(told.contains(why).then_some(()))
-        },
-    )
+    wait::until("the status says why", DEADLINE, || async {
+        let told = node.tell(&["payout", "status"], &[])?;
+        Ok(told.contains(why).then_some(()))
+    })
     .await?;
     let ready = node.api("/readyz").await?;
     ensure!(ready["ready"] == json!(true), "{ready}");
@@ -187,15 +191,11 @@ async fn a_payout_that_does_not_move_says_why_everywhere_within_a_minute() -> Re
     pool.control("clear_faults", json!({})).await?;
     mine_until_quiet(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 1, "paid once");
-    let examined = raftpool_tests::wait::until(
-        "the doctor has no more to say of it",
-        raftpool_tests::processes::DEADLINE,
-        || async {
-            let examined = run(&["doctor".as_ref(), config.as_os_str()])?;
-            let examined = String::from_utf8(examined.stdout)?;
-            Ok((!examined.contains("standstill")).then_some(examined))
-        },
-    )
+    let examined = wait::until("the doctor has no more to say of it", DEADLINE, || async {
+        let examined = run(&["doctor".as_ref(), config.as_os_str()])?;
+        let examined = String::from_utf8(examined.stdout)?;
+        Ok((!examined.contains("standstill")).then_some(examined))
+    })
     .await?;
     let balance = examined.lines().find(|line| line.contains(" wallet: "));
     let balance = balance.context("the doctor says nothing of the wallet")?;

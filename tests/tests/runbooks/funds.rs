@@ -7,7 +7,7 @@ use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::story::{find_block, hashing_options};
 
-use super::{alarm, check_paid_exactly, follow, send_coins, start};
+use super::{alarm, check_paid_exactly, follow, mine_block, send_coins, start};
 
 fn index_in(printed: &str) -> Result<&str> {
     printed.split_whitespace().last().context("a log index")
@@ -104,14 +104,14 @@ async fn an_empty_reserve_books_work_under_pplns_until_it_is_filled() -> Result<
     let pool = start(hashing_options()).await?;
     pool.node.apply("schemes = [\"pplns\", \"pps\"]")?;
     let mut miner = ScriptedMiner::connect(pool.stratum(), MINERS[1], "rig", "scheme=pps").await?;
-    miner.mine(hashing_options().network_difficulty).await?;
+    mine_block(&pool, &mut miner).await?;
     holds(&alarm(&pool, AlarmKind::ReserveExhausted).await?, "PPLNS")?;
     // It takes ten blocks' worth to leave this state.
     for _ in 0..11 {
         let amount = send_coins((&pool).into()).await?;
         follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
     }
-    miner.mine(hashing_options().network_difficulty).await?;
+    mine_block(&pool, &mut miner).await?;
     ensure!(miner.accepted == 2, "{:?}", miner.refused);
     check_paid_exactly(&pool).await?;
     let statement = format!("/api/v1/miners/{}/statement", MINERS[1]);

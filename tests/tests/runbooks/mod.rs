@@ -17,8 +17,11 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::tell;
+use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
-use raftpool_tests::story::{Through, atomic, audit_payouts, mine_until, mine_until_quiet};
+use raftpool_tests::story::{
+    Through, atomic, audit_payouts, hashing_options, mine_until, mine_until_quiet,
+};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -31,6 +34,32 @@ async fn start(options: PoolOptions) -> Result<Pool> {
     let pool = Pool::start(options).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     Ok(pool)
+}
+
+/// Waits until the node's template extends the chain's tip. A block on an old template is lost.
+pub(crate) async fn wait_for_current_template(pool: &Pool) -> Result<()> {
+    wait::until("the template is current", DEADLINE, || async {
+        let tip = pool.network_state().await?["height"]
+            .as_u64()
+            .context("height")?;
+        let response = pool.api("/api/v1/pool").await?;
+        Ok((response["node"]["template"]["height"] == json!(tip + 1)).then_some(()))
+    })
+    .await
+}
+
+/// Has `miner` find a block, and waits until the daemon has it. The ledger can have it first, and
+/// the next blocks would then orphan it.
+pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result<()> {
+    wait_for_current_template(pool).await?;
+    miner.mine(hashing_options().network_difficulty).await?;
+    ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+    let blocks = pool.api("/api/v1/blocks?limit=1").await?;
+    let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
+    wait::until("the daemon has the block", DEADLINE, || async {
+        Ok(pool.network.has_block(hash).await?.then_some(()))
+    })
+    .await
 }
 
 /// Runs the commands of the steps that follow the paragraph with `case`, and returns what they printed.

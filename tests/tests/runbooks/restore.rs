@@ -8,7 +8,9 @@ use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::story::{Through, atomic, find_block, hashing_options, mine_until_quiet};
 use serde_json::json;
 
-use super::{alarm, check_paid_exactly, follow, read, run_all, send_coins, start, wallet_atomic};
+use super::{
+    alarm, check_paid_exactly, follow, mine_block, read, run_all, send_coins, start, wallet_atomic,
+};
 
 /// Three addresses of one exchange: plain, with a 32-bit deposit id, and with a long memo.
 fn addresses() -> Result<[String; 3]> {
@@ -26,7 +28,7 @@ fn addresses() -> Result<[String; 3]> {
 async fn mine(pool: &Pool, password: &str) -> Result<()> {
     for address in addresses()? {
         let mut miner = ScriptedMiner::connect(pool.stratum(), &address, "rig", password).await?;
-        miner.mine(hashing_options().network_difficulty).await?;
+        mine_block(pool, &mut miner).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.refused);
     }
     Ok(())
