@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use raftpool_tests::cluster::{ClusterPool, Member};
@@ -15,6 +16,9 @@ use super::combination::{Combination, Death, Trouble, When};
 use super::judge::judge;
 use super::scene::{Look, Scene, is_done};
 use super::trouble::Struck;
+
+/// How long the leader may take from applying the last step to reaching the crash point after it.
+const LAST_POINT_DEADLINE: Duration = Duration::from_secs(5);
 
 /// What befell the node that led.
 pub struct Victim {
@@ -134,9 +138,15 @@ impl<'a> Round<'a> {
             if let Some(victim) = self.held(&look).await? {
                 return Ok(Some(Some(victim)));
             }
+            if !is_done(&look, blocks) {
+                return Ok(None);
+            }
+            let late = wait::until("the death", LAST_POINT_DEADLINE, || self.taken());
+            if let Ok(victim) = late.await {
+                return Ok(Some(Some(victim)));
+            }
             // A node that has just taken the order is about to end.
-            let is_led_around = is_done(&look, blocks) && self.disarm().await?;
-            Ok(is_led_around.then_some(None))
+            Ok(self.disarm().await?.then_some(None))
         });
         let victim = self.scene.explained(met.await).await?;
         if let Some(victim) = victim.as_ref().filter(|victim| victim.is_frozen) {

@@ -130,6 +130,8 @@ async fn start() -> Result<Arc<ClusterPool>> {
             ..hashing_options()
         },
         has_crash_file: true,
+        // Every round waits for an election, and tolerates unplanned ones.
+        election_timeout_ms: 400,
         ..ClusterOptions::default()
     })
     .await?;
