@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member, free_address};
 use raftpool_tests::command::{holds, tell};
 use raftpool_tests::configuration::{self, MemberSettings};
 use raftpool_tests::node::NodeProcess;
@@ -51,7 +51,7 @@ impl Fresh {
     fn new(root: &Path, id: u64, through: Through<'_>, authority: &Path) -> Result<Self> {
         let directory = root.join(format!("fresh-{id}"));
         std::fs::create_dir_all(&directory)?;
-        let address = std::net::TcpListener::bind(("127.0.0.1", 0))?.local_addr()?;
+        let address = free_address()?;
         if !authority.exists() {
             tell(&["cluster", "ca", "init", &authority.display().to_string()])?;
         }
@@ -241,8 +241,11 @@ async fn back_up_before_a_payout(through: Through<'_>, backups: &Path) -> Result
     // The balances are in the backup, the payout that empties them is not.
     node.tell(&["payout", "pause"], &["--reason", "drill"])?;
     find_block(through).await?;
+    // The owner's share may have been a block as well.
     mine_until(through, "the block is settled", "/api/v1/pool", |answer| {
-        (answer["totals"]["blocks_settled"] == json!(2)).then_some(())
+        let totals = &answer["totals"];
+        let is_settled = totals["blocks_settled"].as_u64() >= Some(2);
+        (is_settled && totals["blocks_maturing"] == json!(0)).then_some(())
     })
     .await?;
     node.tell(&["backup", "create"], &[])?;
