@@ -95,6 +95,8 @@ impl Demo {
         let child = Command::new(executable()?)
             .args(["demo", "--plain", "--load=25", "--directory"])
             .arg(&directory)
+            // An unplanned election can leave the outcome of a setup step unknown.
+            .env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")
             .stdin(Stdio::null())
             .stderr(file.try_clone()?)
             .stdout(file)

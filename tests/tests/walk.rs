@@ -170,6 +170,8 @@ impl Walk {
         if block.stays {
             let log = std::fs::File::create(self.home.join(place).join("node.log"))?;
             command.stdout(log.try_clone()?).stderr(log);
+            // The hosts share busy cores, and the page's checks run once and fail during an election.
+            command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
             self.open.push(command.spawn().context("start a node")?);
             return Ok(());
         }
