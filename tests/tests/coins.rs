@@ -32,6 +32,8 @@ async fn a_coin_added_to_a_running_cluster_is_mined_and_paid_independently() -> 
     };
     let pool = ClusterPool::start(ClusterOptions {
         pool: options,
+        // The test chooses the leader. A killed one is replaced without this timeout.
+        election_timeout_ms: 2_000,
         is_plain: true,
         ..ClusterOptions::default()
     })
@@ -70,6 +72,7 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     ensure!(untouched["totals"]["blocks"] == 0, "{untouched}");
 
     // The leader dies with a block unsettled.
+    until_job_is_current(simcoin).await?;
     find_block(simcoin).await?;
     third.process.kill().await;
     mine_until_quiet(simcoin).await?;
@@ -120,8 +123,13 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
         until_mined(&member.process).await?;
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
-    let coins = coins_of(third).await?;
-    ensure!(coins.get(1) == Some(&json!([SIMCOIN, "SIM", 12, false])));
+    wait::until("node 3 lists the coin", DEADLINE, || async {
+        let coins = coins_of(third).await?;
+        let expected = json!([SIMCOIN, "SIM", 12, false]);
+        ensure!(coins.get(1) == Some(&expected), "{coins:?}");
+        Ok(Some(()))
+    })
+    .await?;
     let third_sim = third.of_coin(SIMCOIN)?;
     ensure!(third_sim.stratum().is_none(), "it has no section");
     let summary = third_sim.api("/api/v1/pool").await?;
@@ -218,6 +226,19 @@ async fn until_mined(node: &NodeProcess) -> Result<()> {
     let sim = node.of_coin(SIMCOIN)?;
     wait::until("both coins have listeners", DEADLINE, || async {
         Ok(node.stratum().and(sim.stratum()).map(drop))
+    })
+    .await
+}
+
+/// The test produces blocks faster than a node follows them, and a block on an old job may be orphaned.
+async fn until_job_is_current(coin: Through<'_>) -> Result<()> {
+    let state = coin.network.state().await?;
+    let height = state["height"].as_u64().context("the chain's height")? + 1;
+    wait::until("the node has a job on the tip", DEADLINE, || async {
+        let summary = coin.node.api("/api/v1/pool").await?;
+        let template = &summary["node"]["template"];
+        ensure!(template["height"] == height, "not {height}: {template}");
+        Ok(Some(()))
     })
     .await
 }

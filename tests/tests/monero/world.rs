@@ -40,7 +40,7 @@ impl World {
             },
             // RandomX keeps the cores busy, and the test chooses the leader.
             heartbeat_ms: 300,
-            election_timeout_ms: 2_000,
+            election_timeout_ms: 3_000,
             has_crash_file: true,
             is_plain: true,
             ..ClusterOptions::default()
