@@ -93,6 +93,16 @@ async fn wait_for_exit(status: &Status) -> Result<()> {
     .await
 }
 
+/// `SIGSTOP` takes effect only when the main thread runs. Until then, other threads can still hash.
+async fn wait_for_stop(status: &Status) -> Result<()> {
+    let path = format!("/proc/{}/stat", status.process_id.context("no process")?);
+    wait::until("the hasher is stopped", DEADLINE, || async {
+        let stat = std::fs::read_to_string(&path)?;
+        Ok(stat.contains(") T ").then_some(()))
+    })
+    .await
+}
+
 fn signal(status: &Status, signal: Signal) -> Result<()> {
     let id = status.process_id.context("no process")?.try_into()?;
     Ok(kill_process(
@@ -197,6 +207,7 @@ async fn a_hung_hasher_is_replaced_whether_or_not_a_request_is_pending() -> Resu
     for has_request in [true, false] {
         signal(&status, Signal::STOP)?;
         if has_request {
+            wait_for_stop(&status).await?;
             assert_eq!(hash(&pool, &seed(), 0), Err(HashError::ChildFailed));
         }
         wait_for_exit(&status).await?;
