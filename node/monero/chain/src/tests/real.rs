@@ -32,6 +32,8 @@ async fn the_real_daemon_and_wallet_mine_sign_pay_and_reorganize() -> Result<()>
     let (copy, paid) = tokio::join!(wallet.duplicate(&path, &chain), payout);
     let (copy, ()) = (copy?, paid?);
     assert_eq!(copy.address(), wallet.address());
+    // The wallet must know the output after the restart, before it has scanned anything.
+    wallet.client().store().await?;
     let output = wallet.client().unspent_outputs().await?[0].key_image;
     wallet.client().freeze(output).await?;
     let tip = chain.client().tip().await?;
