@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::{OrphanBlock, command::Body};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, Transport, TransportError};
@@ -40,6 +41,10 @@ impl Transport for Orphaning {
     }
 }
 
+fn daemon(number: usize) -> Daemon {
+    Daemon::new(Arc::new(Orphaning(number.to_string())))
+}
+
 /// Node 2, whose wallet provides this view key.
 struct Peer(Mutex<Option<Value>>);
 
@@ -58,6 +63,7 @@ impl WalletPeers for Peer {
 /// A leader without a wallet, and a block that the chain has lost.
 struct Leader {
     ledger: Arc<Ledger>,
+    daemons: DaemonSet,
     peer: Arc<Peer>,
     settler: BlockSettler,
     alarms: Arc<Alarms>,
@@ -70,12 +76,11 @@ impl Leader {
         let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
         let ledger = Ledger::new(&pool);
         ledger.record([7; 32], 5, &address(1));
-        let daemon = |number: usize| Daemon::new(Arc::new(Orphaning(number.to_string())));
         let daemons = DaemonSet::new(Network::Regtest, (0..own + borrowed).map(daemon).collect());
         daemons.poll().await;
         let peer = Arc::new(Peer(Mutex::new(Some(data["view_key"].clone()))));
         let payouts = MoneroPayouts {
-            daemons,
+            daemons: daemons.clone(),
             has_own_daemon: own > 0,
             other_nodes: Arc::new(move || Vec::from_iter(2..=nodes)),
             network: Network::Regtest,
@@ -100,6 +105,7 @@ impl Leader {
         let alarms = Arc::new(alarms_of("blocks", &ctx));
         Self {
             ledger,
+            daemons,
             peer,
             settler: BlockSettler::new(ctx, alarms.clone()),
             alarms,
@@ -134,6 +140,34 @@ async fn orphaning_takes_an_own_daemon_and_in_a_cluster_a_second_one() {
         let mut leader = Leader::new(own, borrowed, nodes).await;
         let alarm = problem.map(|text| (AlarmKind::DaemonMissing, text));
         leader.check(alarm).await;
+    }
+}
+
+/// Both remedies of `ops/runbooks/DaemonsDisagree.md` for a cluster with a single daemon.
+#[tokio::test]
+async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the_operator() {
+    for adds_daemon in [true, false] {
+        let mut leader = Leader::new(1, 0, 3).await;
+        let cause = "a second opinion is required";
+        leader.check(Some((AlarmKind::DaemonMissing, cause))).await;
+        if adds_daemon {
+            leader.daemons.set_members(vec![daemon(0), daemon(1)]);
+            leader.daemons.poll().await;
+        } else {
+            // What `raftpool block discard` proposes.
+            leader.ledger.done(Body::OrphanBlock(OrphanBlock {
+                hash: vec![7; 32],
+                reason: "the explorer shows another block".into(),
+                keeps_weights: true,
+                is_manual: true,
+            }));
+        }
+        leader.check(None).await;
+        let ledger = &leader.ledger;
+        assert!(ledger.view(|view| view.blocks_maturing()).is_empty());
+        assert_eq!(ledger.view(|view| view.accounts()).immature_atomic, 0);
+        assert_eq!(ledger.view(|view| view.accounts()).owed_atomic(), 0);
+        assert!(ledger.view(|view| view.verify()).is_empty());
     }
 }
 
