@@ -222,6 +222,8 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
             ..PoolOptions::default()
         },
         is_plain: true,
+        // The import saturates the processor, and only the test is to change the leader.
+        election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
     .await?;
@@ -260,6 +262,11 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
             began.elapsed()
         );
         leader.process.start(&[]).await?;
+        // Catching up takes as long as the import, and verifying meanwhile would slow it down.
+        wait::until("the node has caught up", 10 * DEADLINE, || async {
+            Ok((balances(&leader.process).await? >= expected).then_some(()))
+        })
+        .await?;
         pool.wait_same_books().await?;
         ensure!(balances(&leader.process).await? == expected);
         ensure!(leader.process.api("/api/v1/pool").await?["totals"]["miners"] == miners);

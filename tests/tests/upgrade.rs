@@ -153,10 +153,18 @@ impl Scene {
         network
             .control("auto_mine", json!({"every_ms": null}))
             .await?;
+        let top = network.state().await?["height"].as_f64();
+        let top = top.context("no height")?;
         for pair in pairs {
+            let member = self.pool.member(pair.node)?;
+            // The shares of a node that is several blocks behind would be stale once it catches up.
+            wait::until("the node has reached the tip", DEADLINE, || async {
+                let height = member.process.metric("raftpool_template_height").await?;
+                Ok((height >= top).then_some(()))
+            })
+            .await?;
             pair.is_answered().await?;
             let token = "00112233445566ff";
-            let member = self.pool.member(pair.node)?;
             let revoke = ["token", "revoke"];
             let refusal = member.process.refusal(&revoke, &[MINERS[0], token])?;
             holds(&refusal, &format!("the address has no token {token}"))?;
@@ -313,7 +321,12 @@ async fn an_upgrade_from_the_first_release_loses_nothing_and_is_finalized_when_n
     holds(&told, "can be finalized")?;
     let told = asked.process.tell(&["cluster", "finalize"], &[])?;
     holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
-    ensure!(scene.versions(&asked).await? == (vec![known; 3], known));
+    // A follower applies the entry after the command returns, and a status is reused for a second.
+    wait::until("the status has the version", DEADLINE, || async {
+        ensure!(scene.versions(&asked).await? == (vec![known; 3], known));
+        Ok(Some(()))
+    })
+    .await?;
     let wanted = f64::from(COMMAND_VERSION);
     for member in pool.members() {
         wait::until("every node knows", DEADLINE, || async {
@@ -404,6 +417,8 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(old),
         is_plain: true,
+        // The test chooses the leader, so a busy machine must not cause an election.
+        election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
     .await?;

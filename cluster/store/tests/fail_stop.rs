@@ -17,6 +17,7 @@ use raftpool_store::{Fault, Store, Vote};
 struct Disk {
     closed: Mutex<bool>,
     opened: Condvar,
+    writes: AtomicU64,
     syncs: AtomicU64,
     fail_write: AtomicBool,
     fail_sync: AtomicBool,
@@ -39,6 +40,7 @@ impl Disk {
 
 impl Fault for Disk {
     fn before_log_write(&self) -> io::Result<()> {
+        self.writes.fetch_add(1, Ordering::SeqCst);
         Self::fail(&self.fail_write)
     }
 
@@ -106,6 +108,11 @@ async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
         !is_ready(&mut voted).await,
         "the vote was acknowledged before the fsync"
     );
+    // Once the writer has reached the vote, all ten appends are queued for a sync. A writer that is
+    // still behind when the gate opens could need one sync for each.
+    while disk.writes.load(Ordering::SeqCst) < 11 {
+        tokio::task::yield_now().await;
+    }
     disk.set_closed(false);
     for waiting in durable {
         waiting.await.unwrap();

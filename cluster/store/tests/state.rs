@@ -171,7 +171,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
     let store = open(data.path());
     let reader = store.reader();
     apply_usual(&store, 0..2).await;
-    let copier = store.state();
+    let (copier, progress) = (store.state(), store.reader());
     let directory = backups.path().to_owned();
     let copying = std::thread::spawn(move || {
         let copies = (0..8).map(|made_at_ms| {
@@ -183,6 +183,10 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
                 attachments: Vec::new(),
             };
             let made = copier.back_up(&request).unwrap().info.unwrap();
+            // A stalled writer must not leave all copies at one index.
+            while progress.status().applied_index <= Some(made.index) {
+                std::thread::yield_now();
+            }
             (made.index, made.digest)
         });
         copies.collect::<Vec<_>>()

@@ -29,6 +29,8 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
     let options = ClusterOptions {
         nodes: 1,
         is_plain: true,
+        // Only the test is to change the leader, also on a busy machine.
+        election_timeout_ms: 1_500,
         pool: PoolOptions {
             sections: format!("{SECTIONS}{}", s3.section("archive.remote", "history")),
             ..PoolOptions::default()

@@ -32,6 +32,8 @@ async fn after_400_days_the_pool_still_mines_pays_credits_backs_up_and_notifies(
         },
         has_clock_file: true,
         is_plain: true,
+        // Outlasts most stalls; a longer one would delay every restart that loses the quorum.
+        election_timeout_ms: 800,
         ..ClusterOptions::default()
     })
     .await?;

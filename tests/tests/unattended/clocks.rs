@@ -86,13 +86,15 @@ async fn real_downtime_of_months_is_accepted() -> Result<()> {
         Ok((time_ms >= Some(later_ms)).then_some(()))
     })
     .await?;
-    // The command fails while the overdue backup is missing.
+    // The command fails while the overdue backup is missing, unless it gets a status from before
+    // the node accepted the time.
     let status = wait::until("the node is healthy", DEADLINE, || async {
-        pool.node.tell_json(&["cluster", "status"], &[]).map(Some)
+        let status = pool.node.tell_json(&["cluster", "status"], &[])?;
+        let backup_at_ms = status["nodes"][0]["vitals"]["gauges"]["backup_at_ms"].as_u64();
+        ensure!(backup_at_ms > Some(later_ms - DAY_MS), "{status}");
+        Ok(Some(status))
     })
     .await?;
-    let backup_at_ms = status["nodes"][0]["vitals"]["gauges"]["backup_at_ms"].as_u64();
-    ensure!(backup_at_ms > Some(later_ms - DAY_MS), "{status}");
     let started_at_ms = status["nodes"][0]["started_at_ms"].as_u64();
     ensure!(started_at_ms > Some(later_ms - DAY_MS), "{status}");
     ensure!(earn(&pool).await? >= later_ms);

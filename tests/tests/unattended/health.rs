@@ -51,7 +51,12 @@ async fn a_missing_backup_and_a_waiting_approval_are_shown_alike_everywhere() ->
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() -> Result<()> {
-    let pool = ClusterPool::start(ClusterOptions::default()).await?;
+    let pool = ClusterPool::start(ClusterOptions {
+        // Only the disk is to affect readiness, so a busy machine must not cause an election.
+        election_timeout_ms: 1_500,
+        ..ClusterOptions::default()
+    })
+    .await?;
     let mining = json!({"every_ms": 1_000});
     pool.network.control("auto_mine", mining).await?;
     let member = pool.member(3)?;

@@ -58,7 +58,9 @@ async fn alert_ends(node: &NodeProcess, alert: &str) -> Result<()> {
 
 async fn serves(node: &NodeProcess) -> Result<()> {
     wait::until("the node serves miners", DEADLINE, || async {
-        Ok((node.probe("/readyz?for=stratum").await? == 200).then_some(()))
+        let is_ready = node.probe("/readyz?for=stratum").await? == 200;
+        // A cluster member can be ready before it has written its mining address to the file.
+        Ok((is_ready && node.stratum().is_some()).then_some(()))
     })
     .await
 }

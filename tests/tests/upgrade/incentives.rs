@@ -41,6 +41,8 @@ async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_wor
         program: Some(old),
         has_clock_file: true,
         is_plain: true,
+        // The test chooses the leader, so a busy machine must not cause an election.
+        election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
     .await?;
