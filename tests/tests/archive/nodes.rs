@@ -81,7 +81,14 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
     serves(&new, first_day, &history).await?;
     lose_everywhere(&pool, name).await?;
     serves(&new, first_day, &history).await?;
-    check_copies(&new, name, first_day, &history).await
+    check_copies(&new, name, first_day, &history).await?;
+
+    // Without a source, the node cannot repair a file.
+    s3.stop().await?;
+    for member in pool.members() {
+        member.process.kill().await;
+    }
+    check_incomplete_backups(&new, name).await
 }
 
 /// Deletes a file on every node, so that only the bucket has it.
@@ -118,6 +125,9 @@ async fn check_copies(
     member
         .process
         .tell(&["backup", "verify"], &[&newest.display().to_string()])?;
+    let listed = member.process.tell(&["backup", "list"], &[])?;
+    let created = newest.file_name().context("no name")?.to_string_lossy();
+    holds(&listed, &format!("{created}: complete, "))?;
     member.process.kill().await;
     ensure!(
         export_of(member, first_day)? == history[0],
@@ -125,6 +135,35 @@ async fn check_copies(
     );
     let directory = member.data_directory().join("archive/xelis");
     queries::recompute(&directory, 10, MINERS[1], first_day + 20)
+}
+
+/// Damages a file of the stopped node and then deletes it, while no backup has an intact copy.
+async fn check_incomplete_backups(member: &Member, name: &str) -> Result<()> {
+    std::fs::remove_dir_all(member.directory().join("backups"))?;
+    let path = member.data_directory().join("archive").join(name);
+    let mut bytes = std::fs::read(&path)?;
+    bytes[10] ^= 1;
+    std::fs::write(&path, bytes)?;
+    back_up_without(member, name)?;
+
+    std::fs::remove_file(&path)?;
+    member.process.start(&[]).await?;
+    back_up_without(member, name)
+}
+
+/// Creates a backup, which must succeed, name the file that it lacks, and be listed as incomplete.
+fn back_up_without(member: &Member, name: &str) -> Result<()> {
+    let config = member.process.config_file().display().to_string();
+    let output = run(&["backup", "create", &config])?;
+    ensure!(output.status.success(), "{output:?}");
+    holds(
+        &String::from_utf8_lossy(&output.stderr),
+        &format!("the backup lacks archive/{name}, which is missing or damaged on the node"),
+    )?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let (created, _) = printed.split_once(": log index").context("no name")?;
+    let listed = member.process.tell(&["backup", "list"], &[])?;
+    holds(&listed, &format!("{created}: lacks 1 archive file, "))
 }
 
 /// Replaces the only member's ledger with one that is kept forever, and returns its first day.
