@@ -107,6 +107,8 @@ fn check_secrets(pool: &ClusterPool, members: &[&Member]) -> Result<()> {
 async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews() -> Result<()> {
     let options = ClusterOptions {
         is_plain: true,
+        // A stalled process must not cause an election.
+        election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     };
     let pool = ClusterPool::start(options).await?;
@@ -133,8 +135,14 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     for member in &members {
         ensure!(member.process.stop().await, "a node did not stop cleanly");
         start(member).await?;
-        asked.push(hosts[&member.id]);
-        authority.ask_at(asked.clone());
+        // An order that began while this node was down has not given it the account, without which
+        // it cannot respond to the challenge.
+        let mut directories = members.iter().map(|member| member.data_directory());
+        let has_order_begun = directories.any(|data| data.join("api-account.json").exists());
+        if asked.is_empty() || !has_order_begun {
+            asked.push(hosts[&member.id]);
+            authority.ask_at(asked.clone());
+        }
         // The cluster is degraded until the certificate has come.
         wait::until("the node is ready", DEADLINE, || async {
             Ok((member.process.probe("/readyz").await? == 200).then_some(()))
@@ -156,7 +164,8 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     lost[0].process.kill().await;
     authority.ask_at(left.iter().map(|member| hosts[&member.id]).collect());
     let old = held(&left[0].data_directory());
-    let renewed = wait::until("the next leader renews it", DEADLINE, || async {
+    // Renewal is due 50 s after issuance; ordering and distribution take up to 10 s more.
+    let renewed = wait::until("the next leader renews it", 2 * DEADLINE, || async {
         let common = common(&left).await?;
         Ok(common.filter(|new| old.as_ref() != Some(new)))
     });

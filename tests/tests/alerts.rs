@@ -16,6 +16,8 @@ use serde_json::{Value, json};
 
 /// A threshold that nobody's balance reaches.
 const OUT_OF_REACH: u64 = 1_000_000_000_000_000;
+/// Long enough that a stalled process does not cause an election.
+const ELECTION_TIMEOUT_MS: u64 = 1_500;
 
 struct Scene {
     pool: Arc<ClusterPool>,
@@ -27,6 +29,7 @@ impl Scene {
     async fn begin() -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
             is_plain: true,
+            election_timeout_ms: ELECTION_TIMEOUT_MS,
             ..ClusterOptions::default()
         })
         .await?;
@@ -112,12 +115,16 @@ impl Scene {
             "InsufficientMembers",
             "NoSharesAccepted",
         ];
-        let leader = self.pool.leader().await?;
-        let (first, second) = (self.pool.member(leader % 3 + 1)?, self.pool.member(leader)?);
+        let first = self.pool.member(self.pool.leader().await? % 3 + 1)?;
         first.process.kill().await;
         self.prometheus.fires(&alerts[..1]).await?;
-        let firing = self.prometheus.firing().await?;
-        ensure!(!firing.contains("InsufficientMembers"), "{firing:?}");
+        // A slow scrape of a survivor can raise it briefly.
+        self.prometheus.is_over(&["InsufficientMembers"]).await?;
+        let leader = wait::until("a survivor leads", DEADLINE, || async {
+            Ok(self.pool.leader_now().await.filter(|id| *id != first.id))
+        })
+        .await?;
+        let second = self.pool.member(leader)?;
         second.process.kill().await;
         self.prometheus.fires(&alerts).await?;
         for member in [first, second] {
@@ -133,8 +140,7 @@ impl Scene {
 async fn what_befalls_nodes_and_daemons_raises_the_alert_that_says_so() -> Result<()> {
     let mut scene = Scene::begin().await?;
     scene.prometheus.fires(&["NoBackup"]).await?;
-    let firing = scene.prometheus.firing().await?;
-    ensure!(firing.len() == 1, "{firing:?} fire in a pool that is well");
+    none_fires_except(&scene.prometheus, &["NoBackup"]).await?;
     scene.bad_shares().await?;
     scene.drained().await?;
     scene.daemon_down().await?;
@@ -147,7 +153,11 @@ async fn what_befalls_nodes_and_daemons_raises_the_alert_that_says_so() -> Resul
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_alerts() -> Result<()>
 {
-    let pool = ClusterPool::start(ClusterOptions::default()).await?;
+    let pool = ClusterPool::start(ClusterOptions {
+        election_timeout_ms: ELECTION_TIMEOUT_MS,
+        ..ClusterOptions::default()
+    })
+    .await?;
     let options = LoadOptions {
         miners: 6,
         depth: 4,
@@ -191,15 +201,20 @@ async fn watched(options: PoolOptions) -> Result<(Pool, Prometheus)> {
     let mut prometheus = Prometheus::start().await?;
     prometheus.watch(&[&pool.node])?;
     prometheus.has_seen_enough().await?;
-    let firing = prometheus.firing().await?;
     // Nobody mines and no block comes, which is what TemplateStale is for; and no backup is set up.
-    ensure!(
-        firing
-            .iter()
-            .all(|name| name == "TemplateStale" || name == "NoBackup"),
-        "{firing:?} fire in a pool that is well"
-    );
+    none_fires_except(&prometheus, &["TemplateStale", "NoBackup"]).await?;
     Ok((pool, prometheus))
+}
+
+/// Waits, because with the shortened rules a single slow fsync or scrape raises an alert for a while.
+async fn none_fires_except(prometheus: &Prometheus, allowed: &[&str]) -> Result<()> {
+    wait::until("no other alert fires", 2 * DEADLINE, || async {
+        let firing = prometheus.firing().await?;
+        let is_quiet = firing.iter().all(|name| allowed.contains(&name.as_str()));
+        ensure!(is_quiet, "{firing:?} fire in a healthy pool");
+        Ok(Some(()))
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::cluster::free_address;
 use raftpool_tests::command::{holds, run};
 use raftpool_tests::processes::{DEADLINE, Pool, executable};
 use raftpool_tests::story::hashing_options;
@@ -108,10 +109,7 @@ async fn what_keeps_a_node_from_working_comes_first_with_what_to_do() -> Result<
     pool.stop_node().await;
     let taken = TcpListener::bind("127.0.0.1:0")?;
     let taken = format!("\"{}\"", taken.local_addr()?);
-    let nobody = {
-        let closed = TcpListener::bind("127.0.0.1:0")?;
-        format!("[\"http://{}\"]", closed.local_addr()?)
-    };
+    let nobody = format!("[\"http://{}\"]", free_address()?);
     let cases = [
         ("RAFTPOOL__API__LISTEN", taken.as_str(), "api.listen"),
         ("RAFTPOOL__DAEMON__URLS", nobody.as_str(), "daemon"),
@@ -141,18 +139,24 @@ async fn a_supervisor_hears_that_the_node_is_ready_lives_and_stops() -> Result<(
     pool.stop_node().await;
     let path = pool.directory().join("notify");
     let socket = UnixDatagram::bind(&path)?;
-    socket.set_read_timeout(Some(DEADLINE))?;
+    // The socket queues only a few datagrams, and the node blocks when it is full.
+    let (sender, messages) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        let mut buffer = [0; 1_024];
+        while let Ok(length) = socket.recv(&mut buffer) {
+            let _ = sender.send(String::from_utf8_lossy(&buffer[..length]).into_owned());
+        }
+    });
     let path = path.to_str().context("a path in UTF-8")?;
     let environment = [("NOTIFY_SOCKET", path), ("WATCHDOG_USEC", "200000")];
     pool.start_node(&environment).await?;
     let mut heard = String::new();
     let mut hear_until = |wanted: &str| -> Result<()> {
-        let mut buffer = [0; 1_024];
         while !heard.contains(wanted) {
-            let length = socket
-                .recv(&mut buffer)
+            let message: String = messages
+                .recv_timeout(DEADLINE)
                 .with_context(|| format!("no {wanted}: {heard}"))?;
-            heard += &String::from_utf8_lossy(&buffer[..length]);
+            heard += &message;
         }
         heard.clear();
         Ok(())

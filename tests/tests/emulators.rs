@@ -30,8 +30,9 @@ const START: u64 = 1_000;
 const SHARES_MAX: u64 = 2_000;
 /// Shares after the fail-over.
 const SHARES_AFTER: u64 = 20;
-/// New jobs, and with them new difficulties, come this often.
-const BLOCK_EVERY_MS: u64 = 200;
+/// New jobs, and with them new difficulties, come this often. A job is stale three blocks after it was
+/// replaced, which must take longer than a process can stall.
+const BLOCK_EVERY_MS: u64 = 700;
 
 /// A way to mine.
 #[derive(Debug, Clone, Copy)]

@@ -53,7 +53,8 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     const CONNECTIONS: u64 = 40;
     let pool = Pool::start(options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    pool.control("auto_mine", json!({"every_ms": 400})).await?;
+    // Slow enough that a valid share does not become stale while a process stalls.
+    pool.control("auto_mine", json!({"every_ms": 700})).await?;
     let load = Loadgen::start(
         &[pool.stratum()],
         MINERS[0],

@@ -431,13 +431,15 @@ async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
 
 /// Runs a command whose output nobody reads.
 fn run_unread(words: &[&str]) -> Result<Output> {
-    let mut child = Command::new(executable()?)
+    // Closed before the command starts, so that its first write fails.
+    let (reader, writer) = std::io::pipe()?;
+    drop(reader);
+    let child = Command::new(executable()?)
         .args(words)
         .stdin(Stdio::null())
-        .stdout(Stdio::piped())
+        .stdout(writer)
         .stderr(Stdio::piped())
         .spawn()?;
-    drop(child.stdout.take());
     Ok(child.wait_with_output()?)
 }
 

@@ -253,6 +253,8 @@ async fn add_listener(process: &NodeProcess) -> Result<()> {
 async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     wait::until("the node listens for balancers", DEADLINE, || async {
         let addresses = process.addresses().context("not running")?;
+        // A node that fails HAProxy's first check gets fewer miners during its slow start.
+        ensure!(process.probe("/readyz?for=stratum").await? == 200);
         // The recipe asks the health listener; where the program has none yet, the API answers.
         let file: Value = serde_json::from_slice(&std::fs::read(process.addresses_file())?)?;
         let health = file["health"].as_str().and_then(|text| text.parse().ok());
@@ -300,6 +302,8 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
 -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         is_plain: true,
+        // A stalled process must not cause an election.
+        election_timeout_ms: 1_000,
         ..ClusterOptions::default()
     })
     .await?;

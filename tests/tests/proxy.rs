@@ -106,13 +106,11 @@ async fn a_slow_way_delays_what_goes_that_way_and_keeps_the_order() -> Result<()
         "no delay"
     );
     ensure!(received == (0..20).collect::<Vec<u8>>(), "{received:?}");
-    let started = Instant::now();
+    // If this delay applied to the opposite direction, the reply would miss its deadline.
+    let delay_ms = 2_000 * DEADLINE.as_secs();
+    link.ways.set(1, 2, Way { delay_ms, ..slow });
     two.write_all(b"back").await?;
     ensure!(receive(&mut one).await? == b"back");
-    ensure!(
-        started.elapsed() < Duration::from_millis(SLOW_MS),
-        "the way back is slow as well"
-    );
     Ok(())
 }
 

@@ -45,6 +45,8 @@ async fn last_word(miner: &mut ScriptedMiner) -> Value {
 async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhere() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         is_plain: true,
+        // A stalled process must not cause an election.
+        election_timeout_ms: 1_500,
         ..ClusterOptions::default()
     })
     .await?;
