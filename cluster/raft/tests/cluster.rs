@@ -121,6 +121,7 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     nodes.assert_alike().await;
 
     // The lost one comes back and has everything.
+    nodes.adjust = default_timing;
     nodes.start(leader).await;
     nodes.assert_alike().await;
     assert_eq!(nodes.leader().await, next, "who comes back disturbs nobody");
@@ -216,6 +217,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], |config| {
+        default_timing(config);
         config.propose_timeout = Duration::from_millis(1_500);
         config.linearize_timeout = Duration::from_millis(1_500);
     })
@@ -248,7 +250,7 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     for sequence in 1..=3 {
         insist(&nodes.get(others[0]), &batch(sequence)).await;
     }
-    alone.linearize().await.unwrap();
+    wait_linearized(&alone).await;
     assert_eq!(summary(&alone).1, 3);
     nodes.start(others[1]).await;
     nodes.assert_alike().await;

@@ -36,6 +36,10 @@ fn sound(config: &mut RaftNodeConfig) {
 
 fn spoiled<const ID: u64>(config: &mut RaftNodeConfig) {
     sound(config);
+    // A leader that stops keeps its port open, so only the election timer replaces it.
+    if ID == 1 {
+        default_timing(config);
+    }
     if config.identity.node_id == ID {
         config.fault = Some(Arc::new(Spoils));
     }
@@ -127,8 +131,9 @@ async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
     // What a snapshot covers has no checkpoints where it was installed.
     nodes.assert_alike().await;
     for id in [away, 4] {
-        let snapshot_index = nodes.get(id).status().snapshot_index;
-        assert!(snapshot_index > Some(200), "{snapshot_index:?}");
+        // Consensus reports a snapshot only after the state has been replaced.
+        let has_snapshot = async || nodes.get(id).status().snapshot_index > Some(200);
+        wait_until("the snapshot is reported", has_snapshot).await;
     }
     load(&through, 301..=450).await;
     for node in nodes.all() {

@@ -254,6 +254,8 @@ async fn hanging_disk_makes_outcomes_unknown_refuses_overload_and_stops_the_node
     // Those who stopped waiting have freed nothing: their proposals are still in memory.
     assert_eq!(node.status().in_flight, 4);
     in_time(wait_stopped(&node)).await;
+    let is_reported = async || !fatal.lock().unwrap().is_empty();
+    in_time(wait_until("the failure is reported", is_reported)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk is stalled"));
     disk.hangs.store(false, Ordering::SeqCst);
     in_time(wait_until("none is in flight", async || {
@@ -296,10 +298,22 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn proposals_side_by_side_share_their_syncs() {
     let directory = tempfile::tempdir().unwrap();
-    let node = start(directory.path()).await;
+    let (mut config, _) = config(directory.path());
+    let disk = Arc::new(Disk::default());
+    config.fault = Some(disk.clone());
+    config.propose_timeout = DEADLINE;
+    let node = RaftNode::start(config).await.unwrap();
     found(&node).await;
     let before = node.status().log.sync.count;
-    let outcomes = join_all((1..=500).map(|sequence| node.propose(batch(sequence)))).await;
+    // The first sync is held back: a disk that is faster than the proposals has nothing to share.
+    disk.hangs.store(true, Ordering::SeqCst);
+    let release = async {
+        let is_queued = async || node.status().last_log_index >= Some(500);
+        wait_until("the proposals are queued", is_queued).await;
+        disk.hangs.store(false, Ordering::SeqCst);
+    };
+    let proposals = join_all((1..=500).map(|sequence| node.propose(batch(sequence))));
+    let (outcomes, ()) = tokio::join!(proposals, release);
     assert!(outcomes.iter().all(Result::is_ok));
     let syncs = node.status().log.sync.count - before;
     assert!(syncs < 250, "{syncs} syncs for 500 proposals");

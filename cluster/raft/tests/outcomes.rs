@@ -71,6 +71,8 @@ async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next
         credited(&first, 7) == 1 && first.status().in_flight == 0
     })
     .await;
+    // A request over the same connection: its response follows the response to the proposal.
+    proposer.members().await;
     first.transfer(3).await.unwrap();
     assert_eq!(nodes.leader().await, 3);
     assert!(!proposed.is_finished());

@@ -21,6 +21,8 @@ fn late_nodes_are_old(config: &mut RaftNodeConfig) {
 }
 
 fn in_time(config: &mut RaftNodeConfig) {
+    // After a restart of all nodes, only the election timer brings a leader.
+    default_timing(config);
     config.finalize_after = Some(Duration::from_millis(400));
 }
 

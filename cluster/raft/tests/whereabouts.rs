@@ -56,6 +56,7 @@ async fn when_all_have_moved_they_find_each_other_by_their_configurations() {
         nodes.stop(id).await;
         nodes.move_away(id);
     }
+    nodes.adjust = default_timing;
     // Ports that are chosen before, as in every configuration.
     let ports: Vec<SocketAddr> = (0..3).map(|_| reserved_address()).collect();
     nodes.seeds = ports.iter().map(ToString::to_string).collect();
@@ -118,6 +119,7 @@ async fn a_copy_of_a_node_ends_and_the_other_one_says_that_there_are_two() {
 async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     const DELAY: Duration = Duration::from_millis(60);
     let mut nodes = Nodes::new();
+    nodes.adjust = default_timing;
     for id in 1..=3 {
         let port = reserved_address();
         nodes.listen(id, port);
@@ -195,6 +197,11 @@ async fn a_removed_node_that_comes_back_with_its_disk_and_certificate_moves_noth
     credit(&through, 1).await.unwrap();
     let before = through.leadership();
 
+    // It may stand for election while the test runs.
+    nodes.adjust = |config| {
+        default_timing(config);
+        config.digest_interval = Duration::from_secs(3_600);
+    };
     let back = nodes.start(removed).await;
     let other = (1..=4).find(|id| ![leader, removed].contains(id)).unwrap();
     let changes = [

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use raftpool_ledger::Cluster as _;
@@ -13,13 +13,17 @@ use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_raft::{
     CertificateAuthority, ChangeError, Identity, LogPolicy, PeerSettings, RaftNode, RaftNodeConfig,
-    RaftNodeError,
+    RaftNodeError, Timing,
 };
 use tempfile::TempDir;
 
 use super::{IDENTITY, credited, summary};
 
 pub const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Long enough that a stalled process causes no election. A leader that is shut down is still replaced
+/// at once, because its port refuses connections.
+const ELECTION_TIMEOUT_MS: u64 = 2_000;
 
 pub fn now_ms() -> u64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
@@ -67,6 +71,22 @@ pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
         Err(error) => panic!("{error}"),
     };
     wait_until("the new nodes have a vote", is_done).await;
+}
+
+/// For tests that wait for the election timer, or check its effect. Any moment can bring an election.
+pub fn default_timing(config: &mut RaftNodeConfig) {
+    config.timing = Timing::default();
+}
+
+/// Repeats a linearizable read, which can time out during an election, and returns its index.
+pub async fn wait_linearized(node: &RaftNode) -> u64 {
+    let index = OnceLock::new();
+    wait_until("a read is confirmed", async || {
+        let confirmed = node.linearize().await;
+        confirmed.is_ok_and(|confirmed| index.set(confirmed).is_ok())
+    })
+    .await;
+    index.into_inner().unwrap()
 }
 
 pub fn short_log(config: &mut RaftNodeConfig) {
@@ -141,6 +161,8 @@ impl Nodes {
         }
         if ids.len() > 1 {
             nodes.promote(&founder, &ids[1..]).await;
+            // A promotion needs only a majority, so one node may not know the members yet.
+            nodes.wait_applied(founder.status().applied_index).await;
         }
         nodes
     }
@@ -169,6 +191,7 @@ impl Nodes {
             identity,
             Arc::new(move |reason: &str| println!("node {id} has stopped: {reason}")),
         );
+        config.timing.election_timeout_ms = ELECTION_TIMEOUT_MS;
         config.peers = Some(PeerSettings {
             listen: self
                 .addresses
@@ -249,8 +272,10 @@ impl Nodes {
             (self.running.contains_key(&first) && seen.all(|leader| leader == Some(first)))
                 .then_some(first)
         };
-        wait_until("all agree on a leader", async || agreed().is_some()).await;
-        agreed().unwrap_or_default()
+        let leader = OnceLock::new();
+        let is_agreed = async || agreed().is_some_and(|id| leader.set(id).is_ok());
+        wait_until("all agree on a leader", is_agreed).await;
+        leader.into_inner().unwrap()
     }
 
     /// Any running node that does not lead.
@@ -259,15 +284,18 @@ impl Nodes {
         *self.running.keys().find(|id| **id != leader).unwrap()
     }
 
+    async fn wait_applied(&self, index: Option<u64>) {
+        wait_until("all have applied everything", async || {
+            self.all().all(|node| node.status().applied_index >= index)
+        })
+        .await;
+    }
+
     /// Waits until all have applied the same, and compares what it made of them.
     pub async fn assert_alike(&self) {
         let leader = self.get(self.leader().await);
-        let index = leader.linearize().await.unwrap();
-        wait_until("all have applied everything", async || {
-            self.all()
-                .all(|node| node.status().applied_index >= Some(index))
-        })
-        .await;
+        let index = wait_linearized(&leader).await;
+        self.wait_applied(Some(index)).await;
         let expected = summary(&leader);
         for node in self.all() {
             assert_eq!(summary(node), expected);

@@ -93,6 +93,8 @@ impl Scene {
     pub async fn start_on(&mut self, id: u64, seeds: Vec<String>, disk: Option<Arc<dyn Fault>>) {
         let mut config = config(self.root.path().join(format!("node-{id}")), id);
         config.fault = disk;
+        // These tests assume a stable leader, so a stalled process must not cause an election.
+        config.timing.election_timeout_ms = 2_000;
         config.peers = Some(PeerSettings {
             listen: SocketAddr::from(([127, 0, 0, 1], 0)),
             address: "127.0.0.1:0".to_owned(),
