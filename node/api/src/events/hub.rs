@@ -174,7 +174,7 @@ impl Hub {
     ) -> Option<u64> {
         let watched: Vec<String> = lock(&self.watched).keys().cloned().collect();
         known.retain(|address, _| watched.contains(address));
-        let (before, is_heard) = (known.clone(), self.ticks.receiver_count() > 0);
+        let (before, ticks) = (known.clone(), self.ticks.clone());
         let pool = Arc::clone(&self.pool);
         let query = move |view: &LedgerView<'_>| {
             // Of the newest command: entries without one change nothing, and are told of by nobody.
@@ -183,6 +183,8 @@ impl Hub {
                 return Ok((index, None));
             }
             let from = position.unwrap_or(index);
+            // Counted once the view exists: a stream that opens later reads this state itself.
+            let is_heard = ticks.receiver_count() > 0;
             let looked = look(view, from, &watched, before, is_heard.then_some(&*pool))?;
             Ok((index, Some(looked)))
         };

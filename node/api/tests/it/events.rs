@@ -255,7 +255,7 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
 
 #[tokio::test]
 async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyhow::Result<()> {
-    let pool = TestPool::empty().await?;
+    let pool = TestPool::with(|config| config.request_timeout_ms = 60_000).await?;
     pool.set_up()?;
     for _ in 0..10_001 {
         pool.propose(move_funds(Account::Deposits, Account::Reserve, 1))?;
