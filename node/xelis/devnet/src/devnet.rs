@@ -5,6 +5,7 @@ use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use axum::Router;
 use parking_lot::Mutex;
 use tokio::{
+    net::TcpSocket,
     sync::{Mutex as AsyncMutex, Notify, watch},
     task::JoinHandle,
 };
@@ -75,6 +76,8 @@ pub(crate) struct Hosted<T> {
     router: Router,
     address: SocketAddr,
     server: AsyncMutex<Option<Server>>,
+    /// Holds the port while the server is stopped, so that the system assigns it to no other socket.
+    reservation: Mutex<Option<TcpSocket>>,
 }
 
 /// A running simulated network; it ends when this is shut down or dropped.
@@ -248,6 +251,7 @@ impl<T> Hosted<T> {
             router,
             address: server.address(),
             server: AsyncMutex::new(Some(server)),
+            reservation: Mutex::new(None),
         })
     }
 
@@ -255,6 +259,7 @@ impl<T> Hosted<T> {
     pub(crate) async fn start(&self) -> Result<(), DevnetError> {
         let mut server = self.server.lock().await;
         if server.is_none() {
+            *self.reservation.lock() = None;
             *server = Some(listen(self.address, self.router.clone()).await?);
         }
         Ok(())
@@ -263,6 +268,8 @@ impl<T> Hosted<T> {
     pub(crate) async fn stop(&self) {
         if let Some(server) = self.server.lock().await.take() {
             server.stop().await;
+            // If the port is taken already, the next start reports it.
+            *self.reservation.lock() = reserve(self.address).ok();
         }
     }
 }
@@ -314,6 +321,17 @@ async fn listen(address: SocketAddr, router: Router) -> Result<Server, DevnetErr
     Server::start(address, router)
         .await
         .map_err(|source| DevnetError::Listen { address, source })
+}
+
+/// Binds an address without listening, so that connections to it are refused.
+fn reserve(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    Ok(socket)
 }
 
 fn url(scheme: &str, address: SocketAddr) -> String {
