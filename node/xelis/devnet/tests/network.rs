@@ -265,15 +265,16 @@ async fn faults_strike_as_ordered() {
     assert_eq!(devnet.control().state().mempool.len(), 1);
     devnet.control().drop_mempool();
     order(FaultKind::TimeOutAfterDoing);
-    let client = reqwest::Client::builder().timeout(std::time::Duration::from_millis(300));
-    let silent = client
-        .build()
-        .unwrap()
-        .post(format!("{daemon}/json_rpc"))
-        .body(body.clone())
-        .send();
-    assert!(silent.await.unwrap_err().is_timeout());
-    assert_eq!(devnet.control().state().mempool.len(), 1);
+    let mut silent = Box::pin(send());
+    // The request has its own deadline, which also ends this loop if it is never executed.
+    let mut is_executed = false;
+    while !is_executed {
+        is_executed = devnet.control().state().mempool.len() == 1;
+        let wait = std::time::Duration::from_millis(150);
+        let response = tokio::time::timeout(wait, &mut silent).await;
+        assert!(response.is_err(), "{response:?}");
+    }
+    drop(silent);
     assert!(devnet.control().state().faults.is_empty());
     let (_, text) = send().await.unwrap();
     assert!(text.contains("TX_ALREADY_IN_MEMPOOL"), "{text}");

@@ -130,14 +130,6 @@ mod tests {
             difficulty,
             target: difficulty.target(),
         });
-        let mut hasher = Hasher::new();
-        let quickest_hash = (0..10).map(|_| {
-            let started = Instant::now();
-            hasher.hash(Algorithm::V3, &job.work).unwrap();
-            started.elapsed()
-        });
-        let quickest_hash = quickest_hash.min().unwrap();
-
         let board = Arc::new(JobBoard::default());
         let counters = Arc::new(Counters::new());
         let (shares, _receiver) = mpsc::channel(1);
@@ -150,7 +142,10 @@ mod tests {
         };
         board.publish(Some(job));
         let started = Instant::now();
-        let thread = thread.spawn(0).unwrap();
+        let thread = thread::spawn(move || {
+            thread.run();
+            thread_cpu_time()
+        });
         while counters.stats(Instant::now()).hashes < HASHES {
             assert!(
                 started.elapsed() < Duration::from_secs(60),
@@ -158,10 +153,19 @@ mod tests {
             );
             thread::yield_now();
         }
+        board.stop();
+        let worked = thread.join().unwrap();
         // A tenth of the time is asked for; rests follow the real time of each hash, so a slow
         // machine only makes this longer.
-        assert!(started.elapsed() >= quickest_hash * HASHES as u32 * 5);
-        board.stop();
-        thread.join().unwrap();
+        let elapsed = started.elapsed();
+        assert!(!worked.is_zero());
+        assert!(elapsed >= worked * 5, "{worked:?} of {elapsed:?}");
+    }
+
+    /// The processor time that the calling thread has used.
+    fn thread_cpu_time() -> Duration {
+        let times = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
+        let running_ns = times.split_whitespace().next().unwrap();
+        Duration::from_nanos(running_ns.parse().unwrap())
     }
 }

@@ -8,6 +8,8 @@ use raftpool_miner::load::{Kind, Load, LoadConfig, LoadReport, Rate};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 
+use crate::pool::reserved_address;
+
 /// How long the script's pool stands still.
 const STALL: Duration = Duration::from_secs(1);
 
@@ -97,10 +99,7 @@ async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() 
 
 #[tokio::test]
 async fn a_pool_that_is_not_there_is_reported_and_does_not_hang() {
-    let gone = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = gone.local_addr().unwrap();
-    drop(gone);
-    let report = load(address, |config| {
+    let report = load(reserved_address(), |config| {
         config.connections = 5;
         config.duration = Duration::from_millis(200);
     })

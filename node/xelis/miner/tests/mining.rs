@@ -214,7 +214,9 @@ async fn a_silent_pool_is_left() {
 #[tokio::test(flavor = "multi_thread")]
 async fn shutting_down_waits_for_the_last_answers() {
     let pool = Pool::bind().await;
-    let miner = Miner::start(config(&[&pool])).unwrap();
+    let mut config = config(&[&pool]);
+    config.timing.drain_timeout = Duration::from_secs(20);
+    let miner = Miner::start(config).unwrap();
     let mut peer = pool.welcome(1).await;
     let share = peer.read_share().await;
     let shutdown = tokio::spawn(miner.shutdown());

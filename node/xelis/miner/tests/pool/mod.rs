@@ -1,5 +1,6 @@
 //! A pool that does what a test tells it to.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use raftpool_chain::MinerWork;
@@ -7,8 +8,8 @@ use raftpool_miner::{MinerConfig, PoolAddress, Timing};
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
-use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::{Instant, sleep, timeout};
 
 /// Longest time anything may take.
@@ -18,6 +19,17 @@ const POOL_KEY: [u8; 32] = [0xc3; 32];
 const WORK_HASH: [u8; 32] = [0x77; 32];
 const TIMESTAMP_MS: u64 = 0x0197_26d9_7f49;
 
+/// An address that refuses connections unless a test listens on it. The system assigns its port to
+/// no other socket until the process exits.
+pub fn reserved_address() -> SocketAddr {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+    let address = socket.local_addr().unwrap();
+    std::mem::forget(socket);
+    address
+}
+
 /// A listening pool.
 pub struct Pool {
     listener: TcpListener,
@@ -26,7 +38,7 @@ pub struct Pool {
 impl Pool {
     pub async fn bind() -> Self {
         Self {
-            listener: TcpListener::bind("127.0.0.1:0").await.unwrap(),
+            listener: TcpListener::bind(reserved_address()).await.unwrap(),
         }
     }
 

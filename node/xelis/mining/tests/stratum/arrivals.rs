@@ -158,6 +158,7 @@ fn a_certificate_that_cannot_be_used_is_refused_by_name() {
 
 #[tokio::test]
 async fn noise_instead_of_a_greeting_ends_that_connection_alone() {
+    hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| config.hello_timeout_ms = 300).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
     let mut noisy = TcpStream::connect(pool.address()).await.unwrap();
@@ -177,6 +178,7 @@ async fn noise_instead_of_a_greeting_ends_that_connection_alone() {
 
 #[tokio::test]
 async fn the_time_for_a_hello_begins_once_with_the_connection() {
+    hide_stalls();
     let hello = Duration::from_secs(2);
     let more = [XATUM, GETWORK].map(|speaks| listener(speaks, Encryption::Both));
     let pool = Pool::with_tls(Encryption::Both, |config| {
@@ -224,6 +226,7 @@ async fn a_listed_proxy_says_whom_it_brings() {
 
 #[tokio::test]
 async fn a_proxy_must_introduce_and_nobody_else_may() {
+    hide_stalls();
     let pool = proxied(|config| config.hello_timeout_ms = 300).await;
     let mut without = pool.connect().await;
     without.send(SUBSCRIBE).await;

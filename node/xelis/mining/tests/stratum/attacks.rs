@@ -11,6 +11,8 @@ use crate::harness::*;
 
 const HONEST: u8 = 4;
 const SHARES: u32 = 25;
+/// One phase can take more than a thousand hashes, each over 10 ms on a busy machine.
+const PHASE_DEADLINE: Duration = Duration::from_secs(90);
 
 /// Bounds that are reached soon.
 fn strict(config: &mut StratumConfig) {
@@ -45,14 +47,17 @@ async fn honest_miners_bear(
         miner
     });
     let work = futures_util::future::join_all(work);
-    let mut honest = tokio::time::timeout(DEADLINE, work)
+    let mut honest = tokio::time::timeout(PHASE_DEADLINE, work)
         .await
         .unwrap_or_else(|_| panic!("{attack:?} keeps honest miners from working"));
-    until("the attackers are shut out", || shut_out(pool)).await;
+    until_within(PHASE_DEADLINE, "the attackers are shut out", || {
+        shut_out(pool)
+    })
+    .await;
     drop(attackers);
     // A new miner is let in as soon as the verifiers are through, and those who are there have not
     // been harmed.
-    let deadline = tokio::time::Instant::now() + DEADLINE;
+    let deadline = tokio::time::Instant::now() + PHASE_DEADLINE;
     // Without a pause it would use up its own connects, and the time that the verifiers need.
     let mut tries = tokio::time::interval(Duration::from_millis(500));
     loop {

@@ -224,10 +224,7 @@ async fn copies_of_a_share_that_is_still_being_checked_count_against_nobody() {
     let job = flooder.job.clone().unwrap();
     let flood = share_lines(&job.id, 0..200);
     flooder.send_bytes(flood.as_bytes()).await;
-    until("the verifiers are busy", || {
-        pool.metric("verification_queue", None) > 50.0
-    })
-    .await;
+    until("the verifiers are busy", || pool.queued_or_hashed() > 150.0).await;
     let copies: String = (1..=30).map(|id| share_line(id, &job.id, 1)).collect();
     impatient.send_bytes(copies.as_bytes()).await;
     let mut accepted = 0;

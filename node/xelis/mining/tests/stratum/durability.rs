@@ -75,6 +75,7 @@ async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost
 
 #[tokio::test]
 async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
+    hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 300).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
@@ -94,6 +95,7 @@ async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
 
 #[tokio::test]
 async fn a_share_that_was_certainly_not_stored_may_be_sent_again() {
+    hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
     let mut client = pool.miner(MINER, "x").await;
     pool.cluster.memory.fail_next(1_000, Fault::NotAccepted);
@@ -108,11 +110,13 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
     const SHARES: u64 = 40;
     for (seed, faults) in [(3_u64, 20), (77, 45), (2_024, 60)] {
         println!("seed {seed}, {faults} faults");
-        let one_by_one = StratumConfig {
+        let mut one_by_one = StratumConfig {
             no_quorum_wait_ms: 150,
             batch_shares_max: 1,
             ..config()
         };
+        // The duplicates of the second round can reach the ban threshold before its last share.
+        one_by_one.bans.bad_percent = 0;
         let pool = Pool::with(one_by_one).await;
         let mut client = pool.miner(MINER, "x").await;
         let job = client.job.clone().unwrap();
@@ -151,6 +155,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
 
 #[tokio::test]
 async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
+    hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 400).await;
     let mut clients = Vec::new();
     for _ in 0..8 {
@@ -181,10 +186,7 @@ async fn many_shares_become_few_batches() {
     for nonce in 0..60 {
         ids.insert(client.send_share(&job.id, nonce).await);
     }
-    until("all are hashed", || {
-        pool.metric("verification_queue", None) == 0.0
-    })
-    .await;
+    until("all are hashed", || pool.histogram("hash_seconds") == 60).await;
     pool.cluster.open();
     for _ in 0..60 {
         let answer = client.line().await;

@@ -346,6 +346,7 @@ async fn a_message_that_is_too_long_ends_the_connection() {
 
 #[tokio::test]
 async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
+    hide_stalls();
     let pool = Pool::with(StratumConfig {
         idle_timeout_ms: 400,
         ping_interval_ms: 100,

@@ -141,6 +141,7 @@ async fn scheme_and_difficulty_are_said_in_the_address_of_the_websocket() {
 
 #[tokio::test]
 async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
+    hide_stalls();
     let pool = Pool::with(StratumConfig {
         hello_timeout_ms: 300,
         connections_per_ip_max: 1,

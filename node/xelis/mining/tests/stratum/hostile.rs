@@ -182,10 +182,11 @@ async fn a_slow_reader_does_not_block_others() {
 
 #[tokio::test]
 async fn a_flood_does_not_keep_others_from_their_answers() {
-    let pool = Pool::with(StratumConfig {
-        shares_in_flight_per_connection: 500,
-        stranger_requests_per_second: 1_000_000,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.shares_in_flight_per_connection = 500;
+        config.stranger_requests_per_second = 1_000_000;
+        // A ban could close the connection before the whole flood is read.
+        config.bans.bad_percent = 0;
     })
     .await;
     let mut flooder = pool.miner(MINER, "d=1000000").await;
@@ -193,10 +194,7 @@ async fn a_flood_does_not_keep_others_from_their_answers() {
     let mut honest = pool.miner(OTHER_MINER, "x").await;
     let lines = share_lines(&job.id, 0..400);
     flooder.send_bytes(lines.as_bytes()).await;
-    until("the flood is there", || {
-        pool.metric("verification_queue", None) > 300.0
-    })
-    .await;
+    until("the flood is there", || pool.queued_or_hashed() > 300.0).await;
     assert!(is_accepted(&honest.share(1).await));
     assert!(
         pool.metric("verification_queue", None) > 100.0,

@@ -282,6 +282,7 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
 
 #[tokio::test]
 async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
+    hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
         config.idle_timeout_ms = 400;
         config.ping_interval_ms = 100;

@@ -61,7 +61,11 @@ async fn a_found_block_becomes_a_paid_miner_and_the_status_and_metrics_tell() {
     assert_eq!(value("raftpool_payout_confirmed_total"), 1);
     assert_eq!(value("raftpool_payout_blocks_settled_total"), 1);
     assert_eq!(value("raftpool_payout_leading"), 1);
-    assert_eq!(value("raftpool_payout_in_flight_atomic"), 0);
+    // The gauge follows at the start of the next step.
+    until("nothing is in flight", || {
+        value("raftpool_payout_in_flight_atomic") == 0
+    })
+    .await;
     world.check_books();
     service.shutdown().await;
 }

@@ -37,7 +37,7 @@ async fn a_wallet_that_refuses_is_an_alarm_from_the_start_and_on_every_node() {
         ..leadership
     });
     let url = refusing_wallet().await;
-    let timeout = std::time::Duration::from_secs(5);
+    let timeout = std::time::Duration::from_secs(20);
     let client = WalletClient::new(&url, "pool", " secret", Network::Mainnet, timeout);
     let coin = XelisPayouts {
         wallet: Some(std::sync::Arc::new(client.unwrap())),

@@ -47,8 +47,13 @@ pub const FAULTS: [Fault; 3] = [
 ];
 
 /// Waits for a condition.
-pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = tokio::time::Instant::now() + DEADLINE;
+pub async fn until(what: &str, condition: impl FnMut() -> bool) {
+    until_within(DEADLINE, what, condition).await;
+}
+
+/// Waits for a condition, with a custom timeout.
+pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = tokio::time::Instant::now() + timeout;
     while !condition() {
         assert!(
             tokio::time::Instant::now() < deadline,
@@ -62,6 +67,25 @@ pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
 pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
     let waited = tokio::time::timeout(DEADLINE, future).await;
     waited.expect("it ends in time")
+}
+
+/// Makes Tokio's clock advance in small steps, and only while the runtime runs, so that a stall of
+/// the process cannot expire a short timeout. Requires the current-thread runtime.
+pub fn hide_stalls() {
+    const STEP: Duration = Duration::from_millis(5);
+    tokio::time::pause();
+    let (tick, mut ticks) = tokio::sync::mpsc::channel(1);
+    // A running blocking task also keeps the paused clock from jumping to the next timer.
+    tokio::task::spawn_blocking(move || {
+        while tick.blocking_send(()).is_ok() {
+            std::thread::sleep(STEP);
+        }
+    });
+    tokio::spawn(async move {
+        while ticks.recv().await.is_some() {
+            tokio::time::advance(STEP).await;
+        }
+    });
 }
 
 /// The user name of one of `MINER`'s workers.
@@ -319,6 +343,7 @@ pub fn config() -> StratumConfig {
         batch_linger_ms: 1,
         // The shares of a script come faster than any real miner's; nothing shall move by itself.
         target_share_interval_ms: 3_600_000,
+        job_refresh_ms: 3_600_000,
         ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
     }
 }
@@ -432,6 +457,12 @@ impl Pool {
         }
         let value = |one: &Metric| one.get_counter().get_value() + one.get_gauge().get_value();
         metrics.iter().map(value).sum()
+    }
+
+    /// Shares that are queued for a verifier or already hashed. Unlike the length of the queue, this
+    /// does not fall again while a test waits for it.
+    pub fn queued_or_hashed(&self) -> f64 {
+        self.metric("verification_queue", None) + self.histogram("hash_seconds") as f64
     }
 
     /// Connections that have ended for a reason.
