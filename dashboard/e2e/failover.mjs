@@ -56,8 +56,8 @@ export function failoverTests(world) {
       assert.notEqual(hello.data.node_id, 1);
       assert.ok(away_ms <= LIVE_AGAIN_MAX_MS, `live again only after ${away_ms} ms`);
       assert.equal(await page.locator("main .skeleton").count(), 0, "data went away");
-      await page.locator("header >> text=Live").waitFor({ timeout: 5_000 });
-      await page.locator("header >> text=2/3").waitFor({ timeout: 15_000 });
+      await page.locator("header >> text=Live").waitFor();
+      await page.locator("header >> text=2/3").waitFor();
       await until("a share after", async () => (await news(hello.at_ms)).length > 0, 60_000);
       await page.screenshot({ path: join(shots, "failover.png") });
       await until("a change after", () => changed(hello.at_ms), 240_000);

@@ -89,8 +89,11 @@ async function refer(page, world) {
   await register(page, world, "referring", ALICE);
   await link(page, "Fees and referrals").click();
   await button(page, "Create referral code").click();
-  await page.getByTitle("Your link").click();
-  await page.getByText("Copied").first().waitFor();
+  // The confirmation lasts two seconds, so the page watches for it from before the click.
+  await Promise.all([
+    page.waitForFunction(() => document.body.textContent.includes("Copied")),
+    page.getByTitle("Your link").click(),
+  ]);
   const url = await page.evaluate(() => navigator.clipboard.readText());
   await visit(world, (guest) => arrive(guest, world, url));
 }

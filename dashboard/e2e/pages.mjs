@@ -72,9 +72,19 @@ async function lateNodes(world) {
   }
 }
 
+/** Runs in the page. A new block or payout rightly moves the rows below it, and can come at any time. */
+function ignoreNewRows() {
+  window.EventSource = class extends EventSource {
+    addEventListener(name, ...rest) {
+      if (name !== "blocks" && name !== "payouts") super.addEventListener(name, ...rest);
+    }
+  };
+}
+
 async function look(world, { name, path, view, theme }) {
   const { page, complaints, close } = await openPage(world.browser, { view, theme });
   try {
+    await page.addInitScript(ignoreNewRows);
     await page.goto(world.pool.api(1) + path, { waitUntil: "load" });
     await settled(page);
     // Phones hide the indicator while the data is live.

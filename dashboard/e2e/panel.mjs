@@ -284,14 +284,19 @@ async function approve(page, world) {
 
 /** While nobody leads the dialog says so, and the operator presses again. */
 async function sendThroughElection(page) {
+  const idle = () =>
+    dialog(page).locator("[aria-busy=true]").first().waitFor({ state: "detached" });
   await field(dialog(page), "Reason").fill("sum checked");
   await until("the approval", async () => {
     const answered = page.waitForResponse(
       (answer) => answer.url().endsWith("/approve") && answer.status() !== 403,
     );
     await button(dialog(page), "Approve").click();
-    await dialog(page).locator("[aria-busy=true]").first().waitFor({ state: "detached" });
-    return (await answered).status() < 500;
+    await idle();
+    const status = (await answered).status();
+    // The first wait can end before the form is busy, and a busy form ignores the next click.
+    await idle();
+    return status < 500;
   });
   await page.keyboard.press("Escape");
 }

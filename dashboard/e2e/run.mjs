@@ -66,6 +66,9 @@ async function replacePool(options) {
     RAFTPOOL__ACCOUNTS__URL: world.balancer.url,
     // All visitors of the tests have one address, and open a page a second.
     RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
+    // A node that the browser starves of processor time must not look like a lost leader. A killed
+    // leader is still replaced at once, because its port refuses connections.
+    RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS: "2000",
   };
   world.pool = await startPool(env, options);
   apis = [1, 2, 3].map(world.pool.api);
