@@ -4,6 +4,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { EventStream } from "@/api/events";
 import { learnBases, leaveBase } from "@/api/nodes";
 import { formatAmount, parseAmount, plainAmount } from "@/lib/amount";
+import { forgetPoolTime } from "@/lib/clock";
 import { coin, forCoin, loadAdapter, samePageIn, selectCoin } from "@/lib/coin";
 import { DOZEN, only, openSite } from "@/testing/coins";
 import { OWNED } from "@/testing/owner";
@@ -13,7 +14,11 @@ import { openCoin } from "./open-coin";
 const API = "/api/v1/coins/dozen";
 const hrefOf = (element: HTMLElement) => element.getAttribute("href");
 
-afterEach(() => vi.unstubAllGlobals());
+afterEach(() => {
+  vi.unstubAllGlobals();
+  // A panel that loads slowly sets the pool's clock back, and later files share that module.
+  forgetPoolTime();
+});
 
 async function switchLinks(current: string) {
   fireEvent.click(await screen.findByRole("button", { name: `Coin: ${current}` }));

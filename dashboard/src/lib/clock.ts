@@ -13,3 +13,8 @@ export function setPoolTime(pool_ms: number): void {
 export function poolNow(): number {
   return Date.now() + offset_ms;
 }
+
+/** For tests: the browser's own clock, as on a fresh page. */
+export function forgetPoolTime(): void {
+  offset_ms = 0;
+}

@@ -125,12 +125,12 @@ test("a session that a node does not know is forgotten, with everything it had s
 
 test("a session ends by itself, with a word before to those who do not look", async () => {
   vi.useFakeTimers({ shouldAdvanceTime: true });
-  const { heading } = showOwned({ left_ms: 61_000 });
+  const { heading } = showOwned({ left_ms: 90_000 });
   await heading();
   expect(screen.getByText("Your session expires in 2 minutes.")).toBeTruthy();
-  await act(() => vi.advanceTimersByTimeAsync(30_000));
+  await act(() => vi.advanceTimersByTimeAsync(45_000));
   expect(screen.getAllByText("Your session expires in less than a minute.")).toHaveLength(2);
-  await act(() => vi.advanceTimersByTimeAsync(32_000));
+  await act(() => vi.advanceTimersByTimeAsync(46_000));
   expect(screen.getByText("Your session has expired. Sign again to continue.")).toBeTruthy();
   expect(sessionOf(OWNED)).toBeNull();
 });
