@@ -63,6 +63,8 @@ impl Authority {
             Command::new(program)
                 .args(arguments)
                 .env("PEBBLE_VA_NOSLEEP", "1")
+                // At the default of 5 %, three rejections in a row can postpone an order by minutes.
+                .env("PEBBLE_WFE_NONCEREJECT", "1")
                 .stdin(Stdio::null())
                 .stdout(log.try_clone()?)
                 .stderr(log.try_clone()?)

@@ -65,7 +65,7 @@ impl SimulatedNetwork {
         let addresses = process.addresses(&at("network.json"), DEADLINE).await?;
         Ok(Self {
             process,
-            http: reqwest::Client::new(),
+            http: reqwest::Client::builder().timeout(DEADLINE).build()?,
             password_file,
             stable_depth: options.stable_depth,
             addresses,

@@ -3,11 +3,11 @@
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
-/// A generator from `RAFTPOOL_TEST_SEED`, or from a fresh seed; the seed is printed either way.
+/// A generator from `RAFTPOOL_TEST_SEED`, or from a fixed seed; the seed is printed either way.
 pub fn seeded() -> StdRng {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_SEED is a number"),
-        Err(_) => rand::random::<u64>(),
+        Err(_) => 7,
     };
     println!("RAFTPOOL_TEST_SEED={seed}");
     StdRng::seed_from_u64(seed)

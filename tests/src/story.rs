@@ -45,6 +45,23 @@ impl<'a> From<&'a Pool> for Through<'a> {
     }
 }
 
+/// Waits until the node's template extends the chain's tip. A test can produce blocks faster than a
+/// node follows them, and a block on an old template is lost.
+///
+/// # Errors
+/// At the deadline.
+pub async fn wait_for_current_template<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
+    let Through { network, node } = pool.into();
+    let tip = network.state().await?["height"].as_u64();
+    wait::until("the template is current", DEADLINE, || async {
+        let template = &node.api("/api/v1/pool").await?["node"]["template"];
+        let is_current = template["height"].as_u64() > tip;
+        ensure!(is_current, "the tip is {tip:?}, the template {template}");
+        Ok(Some(()))
+    })
+    .await
+}
+
 /// Finds a block as the first of [`MINERS`], and returns its hash once the ledger has it and the
 /// node has submitted it to the network.
 ///
@@ -52,6 +69,7 @@ impl<'a> From<&'a Pool> for Through<'a> {
 /// When the share is refused, or the block is not recorded in time.
 pub async fn find_block<'a>(pool: impl Into<Through<'a>>) -> Result<String> {
     let Through { network, node } = pool.into();
+    wait_for_current_template(Through { network, node }).await?;
     let before = number_of_blocks(node).await?;
     let submissions = async || node.metric(BLOCK_SUBMISSIONS).await;
     let submitted = submissions().await?;

@@ -72,7 +72,6 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     ensure!(untouched["totals"]["blocks"] == 0, "{untouched}");
 
     // The leader dies with a block unsettled.
-    until_job_is_current(simcoin).await?;
     find_block(simcoin).await?;
     third.process.kill().await;
     mine_until_quiet(simcoin).await?;
@@ -226,19 +225,6 @@ async fn until_mined(node: &NodeProcess) -> Result<()> {
     let sim = node.of_coin(SIMCOIN)?;
     wait::until("both coins have listeners", DEADLINE, || async {
         Ok(node.stratum().and(sim.stratum()).map(drop))
-    })
-    .await
-}
-
-/// The test produces blocks faster than a node follows them, and a block on an old job may be orphaned.
-async fn until_job_is_current(coin: Through<'_>) -> Result<()> {
-    let state = coin.network.state().await?;
-    let height = state["height"].as_u64().context("the chain's height")? + 1;
-    wait::until("the node has a job on the tip", DEADLINE, || async {
-        let summary = coin.node.api("/api/v1/pool").await?;
-        let template = &summary["node"]["template"];
-        ensure!(template["height"] == height, "not {height}: {template}");
-        Ok(Some(()))
     })
     .await
 }

@@ -86,7 +86,7 @@ async fn jobs_until_answered(miner: &mut ScriptedMiner) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
+    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
     let leader = pool.leader().await?;
     let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
     let mut miners = Vec::new();
@@ -102,6 +102,8 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     let waiting = &mut miners[0];
     submit_for_newest_job(waiting).await?;
     for _ in 0..2 {
+        let block = json!({"count": 1});
+        pool.network.control("produce_blocks", block).await?;
         while waiting.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
     }
     ensure!(waiting.unanswered() == 1, "{:?}", waiting.refused);

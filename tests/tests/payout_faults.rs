@@ -15,8 +15,6 @@ use raftpool_tests::story::{
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-use crate::runbooks::wait_for_current_template;
-
 /// Steps that an undisturbed block and payout pass.
 fn passed_points() -> impl Iterator<Item = PayoutPoint> {
     PayoutPoint::ALL.iter().copied().filter(|point| {
@@ -90,8 +88,6 @@ async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<(
     pool.control("produce_blocks", json!({"count": 2})).await?;
     for (round, (endpoint, method, kind)) in faults.into_iter().enumerate() {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": kind, "count": 1});
-        // The node gets no templates while a fault keeps its daemon unhealthy.
-        wait_for_current_template(&pool).await?;
         find_block(&pool).await?;
         // Any earlier, the fault could strike the request with which the test checks the block.
         pool.control("fault", fault.clone()).await?;

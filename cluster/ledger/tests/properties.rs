@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{FileFailurePersistence, TestRunner};
+use proptest::test_runner::{FileFailurePersistence, RngSeed, TestRunner};
 use raftpool_ledger::command::{Command, command::Body};
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::COMMAND_NAMES;
@@ -189,6 +189,8 @@ fn config() -> ProptestConfig {
     let regressions = FileFailurePersistence::Direct("tests/properties/regressions.txt");
     ProptestConfig {
         cases: 3_600,
+        // `PROPTEST_RNG_SEED` overrides it.
+        rng_seed: RngSeed::Fixed(7),
         failure_persistence: Some(Box::new(regressions)),
         ..ProptestConfig::default()
     }

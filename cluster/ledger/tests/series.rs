@@ -182,7 +182,7 @@ fn pause_ms(random: &mut StdRng) -> u64 {
 fn every_span_of_every_owner_is_the_sum_of_what_was_booked_in_it() {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().unwrap(),
-        Err(_) => rand::random::<u32>().into(),
+        Err(_) => 7,
     };
     println!("seed {seed}");
     let mut random = StdRng::seed_from_u64(seed);

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use common::cluster::{Nodes, insist, wait_until};
+use common::cluster::{Nodes, default_timing, insist, wait_until};
 use common::command;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNode;
@@ -44,6 +44,7 @@ async fn measure() {
     };
     // A short log, so that a new node must get the ledger as a snapshot.
     let mut nodes = Nodes::form_with(&[1], |config| {
+        default_timing(config);
         config.log_policy.snapshot_entries = 400;
         config.log_policy.entries_kept = 100;
     })

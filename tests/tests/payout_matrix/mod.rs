@@ -12,7 +12,7 @@
 //! the next, and as none ever did. `RAFTPOOL_TEST_DIALECT=other-words` keeps them to one dialect.
 //!
 //! The usual run draws one round for each trouble, and so that each death occurs.
-//! `RAFTPOOL_TEST_SEED=7` draws the same again; `RAFTPOOL_TEST_MATRIX=all` runs everything
+//! `RAFTPOOL_TEST_SEED=8` draws another sample; `RAFTPOOL_TEST_MATRIX=all` runs everything
 //! (`make matrix`), and with other words in it all combinations whose names contain them.
 
 mod combination;

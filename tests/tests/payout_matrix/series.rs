@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use futures_util::future::join_all;
 use raftpool_devnet::Dialect;
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, SHORT_ELECTION_TIMEOUT_MS};
 use raftpool_tests::environment;
 use raftpool_tests::processes::PoolOptions;
 use raftpool_tests::story::hashing_options;
@@ -131,7 +131,7 @@ async fn start() -> Result<Arc<ClusterPool>> {
         },
         has_crash_file: true,
         // Every round waits for an election, and tolerates unplanned ones.
-        election_timeout_ms: 400,
+        election_timeout_ms: SHORT_ELECTION_TIMEOUT_MS,
         ..ClusterOptions::default()
     })
     .await?;

@@ -8,7 +8,7 @@ use raftpool_tests::story::{Through, atomic, find_block, hashing_options, mine_u
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{alarm, check_paid_exactly, follow, start, wait_for_current_template};
+use super::{alarm, check_paid_exactly, follow, start};
 
 /// A block that pays the pool and is not in its ledger; returns its hash once it is reported.
 pub(super) async fn mine_stray(pool: Through<'_>) -> Result<String> {
@@ -112,7 +112,6 @@ async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator()
         .await?;
     pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64}))
         .await?;
-    wait_for_current_template(&pool).await?;
     // The next template carries the call; a job may be older than that.
     while pool.network_state().await?["mempool"] != json!([]) {
         find_block(&pool).await?;

@@ -10,7 +10,7 @@ use raftpool_tests::story::{Through, find_block, hashing_options, mine_until_qui
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{check_paid_exactly, start, wait_for_current_template};
+use super::{check_paid_exactly, start};
 
 /// Restarts a node without one section of its configuration, and has it lead.
 async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Result<()> {
@@ -121,8 +121,6 @@ async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> 
         ("daemon", true),
     ];
     for switches in [&daemon_restarts[..], &wallet_is_first] {
-        // After its daemon restarts, the node polls for templates until it has subscribed again.
-        wait_for_current_template(&pool).await?;
         find_block(&pool).await?;
         for (backend, on) in switches {
             pool.control(backend, json!({"on": on})).await?;

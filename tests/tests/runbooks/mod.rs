@@ -21,6 +21,7 @@ use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::story::{
     Through, atomic, audit_payouts, hashing_options, mine_until, mine_until_quiet,
+    wait_for_current_template,
 };
 use raftpool_tests::wait;
 use serde_json::{Value, json};
@@ -34,18 +35,6 @@ async fn start(options: PoolOptions) -> Result<Pool> {
     let pool = Pool::start(options).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     Ok(pool)
-}
-
-/// Waits until the node's template extends the chain's tip. A block on an old template is lost.
-pub(crate) async fn wait_for_current_template(pool: &Pool) -> Result<()> {
-    wait::until("the template is current", DEADLINE, || async {
-        let tip = pool.network_state().await?["height"]
-            .as_u64()
-            .context("height")?;
-        let response = pool.api("/api/v1/pool").await?;
-        Ok((response["node"]["template"]["height"] == json!(tip + 1)).then_some(()))
-    })
-    .await
 }
 
 /// Has `miner` find a block, and waits until the daemon has it. The ledger can have it first, and
@@ -223,6 +212,7 @@ fn the_list_of_payout_states_has_every_alarm_and_names_tests_that_exist() -> Res
         "node/payout/src",
         "node/payout/src/tests",
         "node/xelis/payout/src/tests",
+        "node/monero/payout/src/tests",
     ] {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         for entry in std::fs::read_dir(root.join(directory))? {

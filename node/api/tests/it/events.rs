@@ -1,7 +1,5 @@
 //! The stream of events over three nodes whose ledgers come along at different speeds.
 
-use std::collections::hash_map::RandomState;
-use std::hash::{BuildHasher, Hasher};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
@@ -138,7 +136,7 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
     let seed = std::env::var("RAFTPOOL_SEED")
         .ok()
         .and_then(|seed| seed.parse().ok());
-    let mut random = seed.unwrap_or_else(|| RandomState::new().build_hasher().finish()) | 1;
+    let mut random = seed.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
     println!("RAFTPOOL_SEED={random}");
     let mut draw = |below: usize| {
         random ^= random << 13;

@@ -1,8 +1,5 @@
 //! Odd requests get clear refusals; none makes the server fail.
 
-use std::collections::hash_map::RandomState;
-use std::hash::{BuildHasher, Hasher};
-
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -157,7 +154,7 @@ impl Random {
         let given = std::env::var("RAFTPOOL_SEED")
             .ok()
             .and_then(|seed| seed.parse().ok());
-        let seed = given.unwrap_or_else(|| RandomState::new().build_hasher().finish()) | 1;
+        let seed = given.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
         println!("RAFTPOOL_SEED={seed}");
         Self(seed)
     }

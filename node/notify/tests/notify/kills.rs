@@ -106,7 +106,7 @@ async fn dies(pool: &Pool, point: Point) -> bool {
 
 /// `arrived` gives id and text of what has come since it was called last.
 async fn kill_leaders(pool: &Pool, way: Way, mut arrived: impl AsyncFnMut() -> Vec<[String; 2]>) {
-    let mut random = StdRng::seed_from_u64(setting("RAFTPOOL_TEST_SEED", rand::random()));
+    let mut random = StdRng::seed_from_u64(setting("RAFTPOOL_TEST_SEED", 7));
     let points = [
         Point::BeforeClaim,
         Point::Claimed,

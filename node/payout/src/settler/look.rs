@@ -100,8 +100,8 @@ pub(super) fn alarm_of(
         BlockFate::Unasked { daemon, problem } => (
             AlarmKind::DaemonMissing,
             format!(
-                "block {block} is missing, but {daemon} has not confirmed this ({problem}): repair \
-                 that daemon, or remove it from the configuration"
+                "block {block} is missing, but {daemon} has not confirmed this ({problem}): add \
+                 or repair that daemon, or remove it from the configuration if others remain"
             ),
         ),
         BlockFate::Pruned { pruned_topoheight } => (

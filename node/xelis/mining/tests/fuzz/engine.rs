@@ -98,6 +98,8 @@ fn duration() -> Duration {
 fn seed() -> u64 {
     match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().unwrap(),
+        // Only a long run is meant to find something new.
+        Err(_) if std::env::var_os("RAFTPOOL_FUZZ_SECONDS").is_none() => 7,
         Err(_) => {
             let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
             now.unwrap().as_secs()
