@@ -107,15 +107,15 @@ fn seed() -> u64 {
     }
 }
 
-/// Five letters in a row are found by no chance, but one after the other they are.
+/// Seven half bytes in a row are too many for chance, but each one alone is found quickly.
 #[test]
 fn what_brings_a_new_outcome_leads_on_to_a_failure() {
-    let wanted = b"seven";
+    let wanted = [3, 1, 4, 1, 5, 9, 2];
     let corpus = vec![b"one two three".to_vec()];
     let found = catch_unwind(|| {
         fuzz_for("control", Duration::from_secs(60), corpus, |input| {
             let pairs = input.iter().zip(wanted);
-            let right = pairs.take_while(|(is, should)| is == should).count();
+            let right = pairs.take_while(|(is, should)| *is % 16 == *should).count();
             assert!(right < wanted.len(), "found");
             right.to_string()
         });
