@@ -141,14 +141,6 @@ impl Pool {
         self.node.stop().await
     }
 
-    /// Waits until the node ends by itself.
-    ///
-    /// # Errors
-    /// When it does not within the deadline.
-    pub async fn node_ends(&mut self) -> Result<()> {
-        self.node.ends().await
-    }
-
     /// Where miners connect.
     pub fn stratum(&self) -> std::net::SocketAddr {
         self.node.stratum().expect("a node was started")

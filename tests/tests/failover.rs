@@ -23,14 +23,8 @@ const BLOCK_EVERY_MS: u64 = 150;
 /// For one message of the pool.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// The chain is idle. On a growing one, a stall of half a second makes a share stale or orphans a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
-    let pool = three_nodes_on_idle_chain(pool).await?;
-    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
-    Ok(pool)
-}
-
-/// On a growing chain, a stall of half a second makes a share stale or orphans a block.
-async fn three_nodes_on_idle_chain(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
     ClusterPool::start(ClusterOptions {
         pool,
         is_plain: true,
@@ -73,26 +67,21 @@ async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
     miner.submit_fresh(1).await
 }
 
-/// Sends one share for the newest job, and counts the jobs that come before its answer.
-async fn jobs_until_answered(miner: &mut ScriptedMiner) -> Result<usize> {
+/// Submits one share and waits for the response.
+async fn submit_share(miner: &mut ScriptedMiner) -> Result<()> {
     submit_for_newest_job(miner).await?;
-    let mut jobs = 0;
-    while miner.unanswered() > 0 {
-        let message = miner.read_one(PATIENCE).await?;
-        jobs += usize::from(message["method"] == json!("mining.notify"));
-    }
-    Ok(jobs)
+    miner.read_answers().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> Result<()> {
-    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
+    let pool = three_nodes(PoolOptions::default()).await?;
     let leader = pool.leader().await?;
     let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
     let mut miners = Vec::new();
     for node in &others {
         let mut miner = connect(&pool, *node, "patient").await?;
-        jobs_until_answered(&mut miner).await?;
+        submit_share(&mut miner).await?;
         miners.push(miner);
     }
     // An election can end before the next job is due, so the second voter holds it up.
@@ -109,7 +98,7 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     ensure!(waiting.unanswered() == 1, "{:?}", waiting.refused);
     voter.process.thaw().await?;
     waiting.read_answers().await?;
-    jobs_until_answered(&mut miners[1]).await?;
+    submit_share(&mut miners[1]).await?;
     for (node, miner) in others.iter().zip(&miners) {
         ensure!(miner.accepted == 2, "node {node}: {:?}", miner.refused);
     }
@@ -118,9 +107,9 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() -> Result<()> {
-    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
+    let pool = three_nodes(PoolOptions::default()).await?;
     let mut miner = connect(&pool, 1, "lonely").await?;
-    jobs_until_answered(&mut miner).await?;
+    submit_share(&mut miner).await?;
     for node in [2, 3] {
         pool.member(node)?.process.kill().await;
     }
@@ -142,7 +131,7 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
         pool.member(node)?.process.start(&[]).await?;
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
-    jobs_until_answered(&mut miner).await?;
+    submit_share(&mut miner).await?;
     ensure!(miner.accepted == 2, "{:?}", miner.refused);
     Ok(())
 }
@@ -150,6 +139,7 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
+    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
     let mut nonces = BTreeSet::new();
     let mut miner = connect(&pool, 1, "mover").await?;
     let first = miner.difficulty;
@@ -195,7 +185,7 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others() -> Result<()> {
-    let pool = three_nodes_on_idle_chain(hashing_options()).await?;
+    let pool = three_nodes(hashing_options()).await?;
     let network = &pool.network;
     network
         .control("produce_blocks", json!({"count": 1}))
@@ -245,7 +235,7 @@ fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Result<()> {
-    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
+    let pool = three_nodes(PoolOptions::default()).await?;
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
     let (before, now) = (moved.address().to_string(), free_address()?.to_string());
@@ -262,14 +252,14 @@ async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Resul
     .await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let mut miner = connect(&pool, moved.id, "stayer").await?;
-    jobs_until_answered(&mut miner).await?;
+    submit_share(&mut miner).await?;
     ensure!(miner.accepted == 1, "{:?}", miner.refused);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Result<()> {
-    let pool = three_nodes_on_idle_chain(PoolOptions::default()).await?;
+    let pool = three_nodes(PoolOptions::default()).await?;
     let original = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(original.process.stop().await, "it did not stop cleanly");
     let place = pool.root().join("copy");
@@ -293,7 +283,7 @@ async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Re
     })
     .await?;
     let mut miner = connect(&pool, id, "stayer").await?;
-    jobs_until_answered(&mut miner).await?;
+    submit_share(&mut miner).await?;
     ensure!(miner.accepted == 1, "{:?}", miner.refused);
     Ok(())
 }
