@@ -53,10 +53,11 @@ impl<'a> From<&'a Pool> for Through<'a> {
 pub async fn wait_for_current_template<'a>(pool: impl Into<Through<'a>>) -> Result<()> {
     let Through { network, node } = pool.into();
     let tip = network.state().await?["height"].as_u64();
+    let tip = tip.context("the chain's height")?;
     wait::until("the template is current", DEADLINE, || async {
         let template = &node.api("/api/v1/pool").await?["node"]["template"];
-        let is_current = template["height"].as_u64() > tip;
-        ensure!(is_current, "the tip is {tip:?}, the template {template}");
+        let is_current = template["height"].as_u64() > Some(tip);
+        ensure!(is_current, "the tip is {tip}, the template {template}");
         Ok(Some(()))
     })
     .await
