@@ -21,18 +21,33 @@ use crate::processes::{MINERS, executable};
 /// An earlier release, whose binary `ops/setup/previous-release.sh` builds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
-    /// 0.1.0, the commit in `tests/first-release`.
+    /// 0.1.0, the first commit in `tests/earlier-releases`.
     First,
-    /// 0.2.0, the commit in `tests/previous-release`.
+    /// 0.2.0, the second commit in `tests/earlier-releases`.
+    Second,
+    /// 0.3.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
+    /// Every release, oldest first.
+    pub const ALL: [Self; 3] = [Self::First, Self::Second, Self::Previous];
+
+    /// Its version in the changelog.
+    pub fn version(self) -> &'static str {
+        match self {
+            Self::First => "0.1.0",
+            Self::Second => "0.2.0",
+            Self::Previous => "0.3.0",
+        }
+    }
+
     /// The newest version of commands that it knows.
     pub fn command_version(self) -> u32 {
         match self {
             Self::First => 2,
-            Self::Previous => 3,
+            Self::Second => 3,
+            Self::Previous => 11,
         }
     }
 
@@ -42,6 +57,18 @@ impl Release {
     /// # Errors
     /// When it could be built and is not, or the test must not be skipped.
     pub fn program(self) -> Result<Option<PathBuf>> {
+        self.binary("raftpool")
+    }
+
+    /// Its `raftpool-under-test`, whose clock a test can set. Only the previous release's is built.
+    ///
+    /// # Errors
+    /// As for [`Self::program`].
+    pub fn program_under_test(self) -> Result<Option<PathBuf>> {
+        self.binary("raftpool-under-test")
+    }
+
+    fn binary(self, name: &str) -> Result<Option<PathBuf>> {
         let commit = self.commit()?;
         let cache = match std::env::var_os("RAFTPOOL_CACHE") {
             Some(cache) => PathBuf::from(cache),
@@ -49,7 +76,7 @@ impl Release {
                 Path::new(&std::env::var_os("HOME").context("no HOME")?).join(".cache/raftpool")
             }
         };
-        let program = cache.join(format!("previous-{commit}/raftpool"));
+        let program = cache.join(format!("previous-{commit}/{name}"));
         if program.is_file() {
             return Ok(Some(program));
         }
@@ -57,17 +84,23 @@ impl Release {
             .args(["-C", env!("CARGO_MANIFEST_DIR"), "cat-file", "-e", commit])
             .output();
         if known.is_ok_and(|output| output.status.success()) {
-            bail!("{} is not built; run `make test-tools`", program.display());
+            bail!(
+                "{} is not built; run ops/setup/previous-release.sh",
+                program.display()
+            );
         }
         environment::skip(&format!("commit {commit} is not in this clone")).map(|()| None)
     }
 
     fn commit(self) -> Result<&'static str> {
-        let text = match self {
-            Self::First => include_str!("../first-release"),
-            Self::Previous => include_str!("../previous-release"),
-        };
-        let commit = text.lines().find(|line| !line.starts_with('#'));
+        let lists = [
+            include_str!("../earlier-releases"),
+            include_str!("../previous-release"),
+        ];
+        let lines = lists.into_iter().flat_map(str::lines);
+        let commit = lines
+            .filter(|line| !line.starts_with('#'))
+            .nth(self as usize);
         commit.with_context(|| format!("no commit is named for {self:?}"))
     }
 }

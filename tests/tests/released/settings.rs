@@ -65,7 +65,7 @@ async fn a_released_node_is_given_the_settings_that_it_knows() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_previous_command_line_operates_a_new_node() -> Result<()> {
-    let Some(old) = Release::Previous.program()? else {
+    let Some(old) = Release::Second.program()? else {
         return Ok(());
     };
     let pool = Pool::start(PoolOptions::default()).await?;

@@ -37,7 +37,7 @@ async fn a_payout_abandoned_while_pending_is_charged_when_it_executes() -> Resul
 /// The previous release pays twice by its own manual; this one takes over its data directory.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_in_which_the_previous_release_paid_twice_is_repaired() -> Result<()> {
-    let Some(previous) = Release::Previous.program()? else {
+    let Some(previous) = Release::Second.program()? else {
         return Ok(());
     };
     let (directory, options) = (tempfile::tempdir()?, hashing_options());
