@@ -39,6 +39,7 @@ use clap::{Parser, Subcommand};
 
 use crate::coin_option::CoinOption;
 use crate::config::{ConfigError, InitError};
+use crate::embedded::{self, Embedded};
 use crate::node::{FoundingError, Interference};
 use crate::output;
 use crate::owner::NotOwner;
@@ -56,7 +57,8 @@ pub type Interfere = fn() -> anyhow::Result<Interference>;
 /// configuration file (`raftpool config example > raftpool.toml`), validate it (`raftpool config
 /// check raftpool.toml`) and start a node (`raftpool run raftpool.toml`).
 #[derive(Debug, Parser)]
-#[command(version = crate::FULL_VERSION, max_term_width = 100, disable_help_subcommand = true)]
+#[command(name = "raftpool", version = embedded::full_version())]
+#[command(max_term_width = 100, disable_help_subcommand = true)]
 struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -139,7 +141,8 @@ impl Command {
 }
 
 /// Runs the command that this process was started with, and prints what made it fail.
-pub fn main(interfere: Interfere) -> ExitCode {
+pub fn main(embedded: Embedded, interfere: Interfere) -> ExitCode {
+    embedded::install(embedded);
     let words = help::in_front(std::env::args_os().collect());
     let done = execute(&Cli::parse_from(words), interfere);
     let printed = output::finish().context("cannot write to standard output");

@@ -21,6 +21,7 @@ pub mod config;
 mod disk;
 mod dns;
 mod doctor;
+pub mod embedded;
 mod files;
 pub mod hasher;
 mod https;
@@ -34,8 +35,3 @@ mod stop;
 pub mod system;
 mod verifier;
 mod words;
-
-/// The commit that this binary was built from, when the build knew it.
-const REVISION: Option<&str> = option_env!("RAFTPOOL_BUILD_REVISION");
-/// The release and the commit, as `--version` prints them.
-const FULL_VERSION: &str = env!("RAFTPOOL_BUILD_VERSION");

@@ -30,7 +30,6 @@ mod payouts;
 mod price;
 mod report;
 mod serving;
-mod site;
 mod timekeeper;
 mod vitals;
 
@@ -156,7 +155,7 @@ impl Node {
             cluster: archived,
             clock: Arc::new(SystemClock),
             coins: api_parts(&control, live),
-            site: site::files(),
+            site: crate::embedded::get().dashboard.clone(),
             miners: getwork_router(coins[0].clone()).merge(https.router()),
             tls: https.tls,
         };
@@ -332,7 +331,7 @@ async fn start_panel(
     let Some(section) = &config.raw.panel else {
         return Ok(None);
     };
-    let site = site::files();
+    let site = crate::embedded::get().dashboard.clone();
     let started = PanelServer::start(section.to_config(), PanelParts { admin, site, tls }).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }

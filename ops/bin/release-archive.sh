@@ -41,8 +41,8 @@ tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log
   --directory "$temporary" "$name" | gzip --no-name --best >"$target/$name.tar.gz"
 # The tool does not tell what is in the program from what only builds or tests it: all is listed.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) cargo cyclonedx --quiet --format json --describe binaries \
-  --manifest-path node/Cargo.toml
-mv node/raftpool_bin.cdx.json "$target/$name.cdx.json"
+  --manifest-path node/bin/Cargo.toml
+mv node/bin/raftpool_bin.cdx.json "$target/$name.cdx.json"
 package=$(ops/bin/debian-package.sh --binary "$program" "$target")
 files=("$name.tar.gz" "${package##*/}" "$licenses" "$name.cdx.json")
 (cd "$target" && sha256sum "${files[@]}" >"$name.sha256")

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
-/// Who may depend on whom (ARCHITECTURE, code map). The binary and the tests may use everything.
+/// Who may depend on whom (ARCHITECTURE, code map). The node and the tests may use everything.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
@@ -79,9 +79,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
+    ("raftpool", &["raftpool-node"]),
 ];
 
-const MAY_USE_ALL: &[&str] = &["raftpool", "raftpool-tests"];
+const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests"];
 
 /// Libraries that must never reach a crate: they would make it impure, or slow to build.
 const UNREACHABLE: &[(&str, &[&str])] = &[

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{PASSWORD, Visitor};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::command::tell;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
@@ -216,5 +217,19 @@ async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Resul
             "{name} ({about:?}) is missing or differs: run `make generated`"
         );
     }
+    Ok(())
+}
+
+#[test]
+fn help_lists_every_embedded_page_and_no_command_hides_one() -> Result<()> {
+    let index = tell(&["help"])?;
+    for page in raftpool_embedded::embedded().manual {
+        let topic = page.topic;
+        ensure!(index.contains(&format!("\n  {topic} ")), "{topic}: {index}");
+        let shown = tell(&["help", topic])?;
+        ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
+    }
+    let source = std::fs::read_to_string(root().join("docs/mining.md"))?;
+    ensure!(tell(&["help", "mining"])? == source);
     Ok(())
 }

@@ -127,11 +127,11 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
         Command::new("rustc")
             .args(["--edition=2024", "-o"])
             .arg(&script)
-            .arg(clone.join("node/build.rs")),
+            .arg(clone.join("node/bin/build.rs")),
     )?;
     succeed(
         Command::new(&script)
-            .env("CARGO_MANIFEST_DIR", clone.join("node"))
+            .env("CARGO_MANIFEST_DIR", clone.join("node/bin"))
             .env("OUT_DIR", &out)
             .env("PROFILE", "release")
             // `make dashboard` has fetched the same packages before.

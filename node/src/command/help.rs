@@ -10,146 +10,7 @@ use anyhow::Context;
 use clap::{Args, Command, CommandFactory};
 
 use super::Cli;
-
-/// The pages by topic, with what each is about.
-const PAGES: &[(&str, &str, &str)] = &[
-    (
-        "mining",
-        "connect a miner",
-        include_str!("../../../docs/mining.md"),
-    ),
-    (
-        "payments",
-        "how miners are paid",
-        include_str!("../../../docs/payments.md"),
-    ),
-    (
-        "incentives",
-        "fee tiers, referrals and bonuses",
-        include_str!("../../../docs/incentives.md"),
-    ),
-    (
-        "accounts",
-        "user accounts for tracking several addresses",
-        include_str!("../../../docs/accounts.md"),
-    ),
-    (
-        "groups",
-        "worker groups",
-        include_str!("../../../docs/groups.md"),
-    ),
-    (
-        "notifications",
-        "notifications by email, SMS, chat or webhook",
-        include_str!("../../../docs/notifications.md"),
-    ),
-    (
-        "one-node",
-        "run a single-node pool",
-        include_str!("../../../docs/one-node.md"),
-    ),
-    (
-        "migration",
-        "switch from xelis-pool or Miningcore",
-        include_str!("../../../docs/migration.md"),
-    ),
-    (
-        "clusters",
-        "grow from one node to three",
-        include_str!("../../../docs/clusters.md"),
-    ),
-    (
-        "coins",
-        "mine several coins",
-        include_str!("../../../docs/coins.md"),
-    ),
-    (
-        "monero",
-        "run a Monero pool",
-        include_str!("../../../docs/monero.md"),
-    ),
-    (
-        "upgrading",
-        "upgrade to a new version",
-        include_str!("../../../docs/upgrading.md"),
-    ),
-    (
-        "payouts",
-        "manage payouts",
-        include_str!("../../../docs/payouts.md"),
-    ),
-    (
-        "payout-states",
-        "troubleshoot delayed payouts",
-        include_str!("../../../docs/payout-states.md"),
-    ),
-    (
-        "panel",
-        "the admin panel",
-        include_str!("../../../docs/panel.md"),
-    ),
-    (
-        "site-branding",
-        "the site's name, logo, colour and texts",
-        include_str!("../../../docs/branding.md"),
-    ),
-    (
-        "incentives-setup",
-        "configure incentives and estimate their cost",
-        include_str!("../../../docs/incentives-setup.md"),
-    ),
-    (
-        "fiat",
-        "fiat values and the price feed",
-        include_str!("../../../docs/fiat.md"),
-    ),
-    (
-        "gateways",
-        "pay miners through PayPal or Stripe",
-        include_str!("../../../docs/gateways.md"),
-    ),
-    (
-        "backups",
-        "backups and recovery",
-        include_str!("../../../docs/backups.md"),
-    ),
-    (
-        "archive",
-        "history retention and the archive",
-        include_str!("../../../docs/archive.md"),
-    ),
-    (
-        "names-and-balancers",
-        "DNS and load balancers for failover",
-        include_str!("../../../docs/names-and-balancers.md"),
-    ),
-    (
-        "monitoring",
-        "alerts and probes",
-        include_str!("../../../docs/monitoring.md"),
-    ),
-    (
-        "security",
-        "access control",
-        include_str!("../../../docs/security.md"),
-    ),
-    (
-        "capacity",
-        "load and hardware sizing",
-        include_str!("../../../docs/capacity.md"),
-    ),
-    (
-        "limits",
-        "limits and the behaviour when they are reached",
-        include_str!("../../../docs/limits.md"),
-    ),
-    ("api", "the HTTP API", include_str!("../../../docs/api.md")),
-    (
-        "metrics",
-        "metrics reference",
-        include_str!("../../../docs/metrics.md"),
-    ),
-];
+use crate::embedded::{self, ManualPage};
 
 /// Former names of pages, with their current ones.
 const PAGE_ALIASES: [(&str, &str); 1] = [("notices", "notifications")];
@@ -164,9 +25,10 @@ pub(crate) struct HelpArgs {
 }
 
 pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<ExitCode> {
-    let text = help(topic);
+    let manual = embedded::get().manual;
+    let text = help(topic, manual);
     let text = text.with_context(|| {
-        let (topic, pages) = (topic.join(" "), topics());
+        let (topic, pages) = (topic.join(" "), topics(manual));
         format!("unknown help topic `{topic}`: expected a command or a page. {pages}")
     })?;
     println!("{}", text.trim_end());
@@ -192,11 +54,15 @@ pub(super) fn in_front(mut words: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// The help of a command, or a page. `None` when there is neither.
-fn help(words: &[String]) -> Option<String> {
+fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
     if words.is_empty() {
-        return Some(format!("{}\n{}", command.render_long_help(), topics()));
+        return Some(format!(
+            "{}\n{}",
+            command.render_long_help(),
+            topics(manual)
+        ));
     }
     if let Some(found) = find(&mut command, words) {
         return Some(found.render_long_help().to_string());
@@ -204,15 +70,15 @@ fn help(words: &[String]) -> Option<String> {
     let [topic] = words else { return None };
     let alias = PAGE_ALIASES.iter().find(|(old, _)| old == topic);
     let topic = alias.map_or(topic.as_str(), |(_, new)| new);
-    let page = PAGES.iter().find(|(name, ..)| *name == topic);
-    page.map(|(_, _, text)| (*text).to_owned())
+    let page = manual.iter().find(|page| page.topic == topic);
+    page.map(|page| page.text.to_owned())
 }
 
 /// The list of pages.
-fn topics() -> String {
-    let lines = PAGES
+fn topics(manual: &[ManualPage]) -> String {
+    let lines = manual
         .iter()
-        .map(|(name, about, _)| format!("  {name:<20} {about}\n"));
+        .map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
     format!(
         "Pages (`raftpool help PAGE`):\n{}",
         lines.collect::<String>()
@@ -239,16 +105,26 @@ mod tests {
 
     #[test]
     fn help_knows_commands_and_pages_and_nothing_else() {
+        let manual = ["mining", "notifications"].map(|topic| ManualPage {
+            topic,
+            summary: "a summary",
+            text: topic,
+        });
+        let help = |words: &[String]| help(words, &manual);
         let of_command = help(&words("cluster add")).unwrap();
         assert!(
             of_command.contains("Usage: raftpool cluster add"),
             "{of_command}"
         );
         let page = |name| help(&words(name)).unwrap();
-        assert_eq!(page("mining"), include_str!("../../../docs/mining.md"));
+        assert_eq!(page("mining"), "mining");
         assert_eq!(page("notices"), page("notifications"));
         assert_eq!(page("notice test"), page("notification test"));
-        assert!(help(&[]).unwrap().contains("names-and-balancers"));
+        assert!(
+            help(&[])
+                .unwrap()
+                .contains("notifications        a summary")
+        );
         assert_eq!(help(&words("nonsense")), None);
         assert_eq!(help(&words("mining twice")), None);
     }
@@ -268,13 +144,6 @@ mod tests {
             ("raftpool run help", "raftpool run help"),
         ] {
             assert_eq!(in_front(typed(line)), typed(meant));
-        }
-    }
-
-    #[test]
-    fn no_page_is_hidden_behind_a_command() {
-        for (name, ..) in PAGES {
-            assert!(Cli::command().find_subcommand(name).is_none(), "{name}");
         }
     }
 

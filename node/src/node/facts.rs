@@ -251,7 +251,7 @@ fn refused(worker: RefusedWorker) -> refusal::RefusedWorker {
 fn build() -> BuildFacts {
     BuildFacts {
         version: env!("CARGO_PKG_VERSION").into(),
-        revision: crate::REVISION.map(Into::into),
+        revision: crate::embedded::get().revision.map(Into::into),
     }
 }
 

@@ -112,7 +112,7 @@ impl Reporter {
         let status = self.raft.status();
         let common = NodeReport {
             version: env!("CARGO_PKG_VERSION").into(),
-            revision: crate::REVISION.map(Into::into),
+            revision: crate::embedded::get().revision.map(Into::into),
             started_at_ms: self.started.ms(),
             api_address: self
                 .api_address

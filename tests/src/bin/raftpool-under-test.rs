@@ -8,5 +8,6 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     raftpool_tests::switches::shift_clock();
     raftpool_tests::switches::register_simcoin();
-    raftpool::command::main(raftpool_tests::switches::read)
+    let embedded = raftpool_embedded::embedded();
+    raftpool::command::main(embedded, raftpool_tests::switches::read)
 }

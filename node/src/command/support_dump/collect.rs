@@ -47,7 +47,8 @@ pub(super) enum LogSource {
 /// Looks at everything, whatever fails.
 pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let mut dump = Dump::default();
-    dump.add("version.txt", format!("raftpool {}\n", crate::FULL_VERSION));
+    let version = crate::embedded::full_version();
+    dump.add("version.txt", format!("raftpool {version}\n"));
     let mut redaction = Redaction::new();
     let text = Config::text_of(config_file).context("cannot read the file");
     dump.add_or_miss(

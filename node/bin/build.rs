@@ -18,13 +18,8 @@ const REVISION_DIGITS: usize = 9;
 const NOT_READ: [&str; 4] = ["dist", "e2e", "node_modules", "pictures"];
 
 fn main() -> ExitCode {
-    let version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
-    match revision() {
-        Some(revision) => {
-            println!("cargo::rustc-env=RAFTPOOL_BUILD_REVISION={revision}");
-            println!("cargo::rustc-env=RAFTPOOL_BUILD_VERSION={version} ({revision})");
-        }
-        None => println!("cargo::rustc-env=RAFTPOOL_BUILD_VERSION={version}"),
+    if let Some(revision) = revision() {
+        println!("cargo::rustc-env=RAFTPOOL_BUILD_REVISION={revision}");
     }
     match put_dashboard() {
         Ok(()) => ExitCode::SUCCESS,
@@ -43,7 +38,7 @@ fn revision() -> Option<String> {
         // Naming the directory keeps git from finding an unrelated repository further up.
         let git = |words: &[&str]| {
             let mut command = Command::new("git");
-            let output = command.arg("--git-dir=../.git").args(words).output().ok()?;
+            let output = command.arg("--git-dir=../../.git").args(words).output().ok()?;
             let text = String::from_utf8(output.stdout).ok()?;
             output.status.success().then(|| text.trim().to_owned())
         };
@@ -63,7 +58,7 @@ fn revision() -> Option<String> {
 fn put_dashboard() -> io::Result<()> {
     let here = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
     let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
-    let (sources, taken) = (here.join("../dashboard"), out.join("dashboard"));
+    let (sources, taken) = (here.join("../../dashboard"), out.join("dashboard"));
     let built = sources.join("dist");
     if taken.exists() {
         fs::remove_dir_all(&taken)?;

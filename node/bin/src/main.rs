@@ -7,5 +7,5 @@ use std::process::ExitCode;
 use raftpool::node::Interference;
 
 fn main() -> ExitCode {
-    raftpool::command::main(Interference::none)
+    raftpool::command::main(raftpool_embedded::embedded(), Interference::none)
 }
