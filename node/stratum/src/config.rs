@@ -217,7 +217,7 @@ impl StratumConfig {
             return invalid("reserve_for_known_percent", "must be at most 90");
         }
         if self.bans.bad_percent > 100 {
-            return invalid("bans.bad_percent", "bans.invalid_percent");
+            return invalid("bans.invalid_percent", "must be at most 100");
         }
         if self.line_bytes_max < 1_024 {
             return invalid("line_bytes_max", "must be at least 1024");
@@ -345,6 +345,8 @@ mod tests {
         assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
         assert!(problem(|bad| bad.listeners.clear()).contains("listeners"));
         assert!(problem(|bad| bad.verifier_threads = 0).contains("verifier_threads"));
+        let of_percent = problem(|bad| bad.bans.bad_percent = 101);
+        assert!(of_percent.contains("bans.invalid_percent") && of_percent.contains("at most 100"));
         let of_tls = problem(|bad| bad.listeners[0].encryption = Encryption::Both);
         assert!(of_tls.contains("127.0.0.1:0") && of_tls.contains("certificate"));
         let of_port = problem(|bad| bad.listeners[0].starting_difficulty = Some(1));
