@@ -18,6 +18,11 @@ pub const OTHER_FILES: u64 = 2_048;
 static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
 static GUARD: OnceLock<ClockGuard> = OnceLock::new();
 
+/// Builds an HTTP client for listeners on this machine, which `http_proxy` must not redirect.
+pub(crate) fn local_http_client() -> reqwest::ClientBuilder {
+    reqwest::Client::builder().no_proxy()
+}
+
 /// The time that this process goes by: [`now_ms`].
 #[derive(Debug, Clone, Copy)]
 pub struct SystemClock;

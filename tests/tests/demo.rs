@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::Visitor;
+use raftpool_tests::cluster::free_address;
 use raftpool_tests::command::{holds, tell};
 use raftpool_tests::processes::{MINERS, executable};
 use raftpool_tests::wait;
@@ -97,6 +98,10 @@ impl Demo {
             .arg(&directory)
             // An unplanned election can leave the outcome of a setup step unknown.
             .env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")
+            // Requests to the demo's nodes must bypass a proxy; this one accepts no connection.
+            .env("http_proxy", format!("http://{}", free_address()?))
+            .env_remove("no_proxy")
+            .env_remove("NO_PROXY")
             .stdin(Stdio::null())
             .stderr(file.try_clone()?)
             .stdout(file)

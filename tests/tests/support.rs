@@ -43,6 +43,10 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
         .arg(&archive)
         .arg("--log")
         .arg(pool.directory().join("node.log"))
+        // Requests to the node must bypass a proxy; this one accepts no connection.
+        .env("http_proxy", format!("http://{}", free_address()?))
+        .env_remove("no_proxy")
+        .env_remove("NO_PROXY")
         .env("RAFTPOOL__LOG__FILTER", "\"info\"")
         .env(
             "RAFTPOOL__BACKUP__COPY_COMMAND",

@@ -195,7 +195,8 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
     let no_demo = || format!("no demo is running in {}", args.directory.display());
     let text = std::fs::read(Layout::network_file_in(&args.directory)).with_context(no_demo)?;
     let network: DevnetAddresses = serde_json::from_slice(&text).with_context(no_demo)?;
-    let request = reqwest::Client::new()
+    let request = crate::system::local_http_client()
+        .build()?
         .post(format!("{}/control/wallet", network.control))
         .json(&serde_json::json!({"wallet": args.node - 1, "on": is_on}));
     request

@@ -85,7 +85,9 @@ impl SampleAccount {
             return Ok(None);
         }
         let mut client = Client {
-            http: reqwest::Client::builder().timeout(STEP_TIMEOUT).build()?,
+            http: crate::system::local_http_client()
+                .timeout(STEP_TIMEOUT)
+                .build()?,
             site: format!("http://127.0.0.1:{site_port}"),
             cookie: None,
         };

@@ -34,7 +34,9 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Puts the coins for the deposit into the pool's wallet, because payouts stop when the wallet does
 /// not cover the ledger. This must precede the bootstrap, or the blocks would be reported as stray.
 pub(super) async fn mine_deposit(network: &DevnetAddresses) -> reqwest::Result<()> {
-    let http = reqwest::Client::builder().timeout(TIMEOUT).build()?;
+    let http = crate::system::local_http_client()
+        .timeout(TIMEOUT)
+        .build()?;
     let url = format!("{}/control/produce_blocks", network.control);
     let own = json!({"count": DEPOSIT_BLOCKS, "miner": network.pool_address});
     for blocks in [own, json!({"count": CONFIRMATION_BLOCKS})] {

@@ -133,7 +133,9 @@ impl DemoPool {
             gateways: gateway::start(args).await?,
         };
         layout.configure(&shared, &ports)?;
-        let http = reqwest::Client::builder().timeout(QUESTION_TIMEOUT).build();
+        let http = crate::system::local_http_client()
+            .timeout(QUESTION_TIMEOUT)
+            .build();
         let mut pool = Self {
             layout,
             executable,

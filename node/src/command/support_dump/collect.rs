@@ -135,7 +135,7 @@ fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
 async fn metrics(config: &Config) -> anyhow::Result<String> {
     let listen = config.raw.health.listen.unwrap_or(config.raw.api.listen);
     let url = format!("http://{}/metrics", reachable(listen));
-    let client = reqwest::Client::builder()
+    let client = crate::system::local_http_client()
         .timeout(METRICS_TIMEOUT)
         .build()?;
     let answer = client.get(url).send().await?.error_for_status()?;
