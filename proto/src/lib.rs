@@ -3,6 +3,7 @@
 //! No I/O and no logic: the ledger gives commands and records their meaning.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 pub use raftpool::command::v1 as command;
 pub use raftpool::ledger::v1 as ledger;

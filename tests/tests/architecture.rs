@@ -296,34 +296,18 @@ fn source_files_hold_one_idea_each() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Clippy finds the calls, which `clippy.toml` lists; this test finds a crate that escapes the lint.
 #[test]
 fn library_crates_read_no_clock_and_no_environment() {
-    let mut wrong = Vec::new();
-    for file in source_files() {
-        let name = file
-            .strip_prefix(root())
-            .expect("inside the root")
-            .display()
-            .to_string();
-        let is_library = !name.starts_with("node/src/") && !name.starts_with("tests/");
-        if !is_library || name.contains("/tests") || is_tool(&name) {
-            continue;
-        }
-        let text = std::fs::read_to_string(&file).expect("read a source file");
-        let code = text.split("#[cfg(test)]").next().unwrap_or_default();
-        for forbidden in [
-            "SystemTime::now",
-            "std::env::var",
-            "env::args",
-            "rand::rng()",
-            "rand::random",
-        ] {
-            if code.contains(forbidden) {
-                wrong.push(format!("{name}: {forbidden}"));
-            }
-        }
+    const DENY: &str = "#![cfg_attr(not(test), deny(clippy::disallowed_methods))]";
+    let metadata = metadata();
+    let mut packages = metadata.workspace_packages();
+    packages.retain(|package| !MAY_USE_ALL.contains(&package.name.as_str()));
+    for package in packages {
+        let file = package.manifest_path.with_file_name("src").join("lib.rs");
+        let text = std::fs::read_to_string(&file).expect("read a crate root");
+        assert!(text.lines().any(|line| line == DENY), "{file} lacks {DENY}");
     }
-    assert!(wrong.is_empty(), "only the binary reads them: {wrong:?}");
 }
 
 /// Programs beside the crates: they are binaries of their own.

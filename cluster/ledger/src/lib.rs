@@ -9,6 +9,7 @@
 //! verified (`verify`).
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 #![deny(clippy::float_arithmetic)]
 
 // From a command to what it does.

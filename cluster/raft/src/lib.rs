@@ -11,6 +11,7 @@
 //! proposed again, with the same ids, after the restart.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod config;
 

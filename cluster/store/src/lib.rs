@@ -13,6 +13,7 @@
 //! This is the only crate that links RocksDB. It knows nothing of peers and elections.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod types;
 

@@ -19,6 +19,7 @@
 //! cluster nor the daemons, so that a node that waits for a quorum is not restarted for it.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 pub mod bans;
 pub mod control;

@@ -5,6 +5,7 @@
 //! The ledger defines the tables and records every file's hash; this crate does not interpret rows.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod cache;
 mod directory;

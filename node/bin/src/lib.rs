@@ -4,6 +4,7 @@
 //! The binary that the tests run embeds the same parts.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod manual;
 

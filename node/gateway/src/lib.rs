@@ -5,6 +5,7 @@
 //! payment is sent only after its attempt is committed, and always with the sale's own key.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod driver;
 pub mod fake;

@@ -9,6 +9,7 @@
 //! that the ledger has.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 // One message to one contact.
 mod config;

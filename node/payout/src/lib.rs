@@ -24,6 +24,7 @@
 //! and signs, the daemons send.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 // What is done.
 mod credits;

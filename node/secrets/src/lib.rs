@@ -5,6 +5,7 @@
 //! clock or draws randomness: callers hand both in.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod keyring;
 pub mod passkey;

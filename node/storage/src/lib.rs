@@ -7,6 +7,7 @@
 //! cannot be cancelled.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod bucket;
 mod directory;

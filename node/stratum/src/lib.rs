@@ -57,6 +57,7 @@
 //! configuration nor a wall clock nor random numbers by itself.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod abuse;
 mod client;

@@ -6,6 +6,7 @@
 //! Amounts are atomic units of 10^-12 XMR.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod address;
 mod coin;

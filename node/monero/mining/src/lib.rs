@@ -12,6 +12,7 @@
 //! | [`miner`] | a small miner for the demo and for tests |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod block;
 mod coin;

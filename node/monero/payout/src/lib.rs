@@ -5,6 +5,7 @@
 //! verifies it from its bytes.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod chain;
 mod daemon;

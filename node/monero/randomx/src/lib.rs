@@ -10,6 +10,7 @@
 //! - `engine` wraps the RandomX library, and is the only module with unsafe code.
 
 #![deny(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 pub mod bench;
 mod child;

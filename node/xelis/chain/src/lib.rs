@@ -4,6 +4,7 @@
 //! strictly; what it did not say is never guessed: "unknown" stays unknown, and a call whose
 //! outcome is open says so ([`ChainError::is_ambiguous`]).
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 use std::{future::Future, pin::Pin};
 

@@ -11,6 +11,7 @@
 //!
 //! Nothing here reads the environment or the wall clock; see [`DevnetConfig`].
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 // Kept apart by blank lines, so that they stay in reading order.
 mod config;

@@ -8,6 +8,7 @@
 //! Reading order: [`config`](MinerConfig) and the wire words first, then one connection, the
 //! failover between pools, and the hashing threads.
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod config;
 

@@ -12,6 +12,7 @@
 //! | `address` | addresses and signatures |
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod address;
 mod block;

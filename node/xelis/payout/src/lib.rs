@@ -3,6 +3,7 @@
 //! A slot is a nonce of the pool's account, and a block of the pool is one that names the pool's address.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod chain;
 mod daemon;

@@ -10,6 +10,7 @@
 //! it depends on no wrap-around of plain operators, so it may be built with overflow checks.
 
 #![deny(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 // In reading order: names and numbers, the entry point, then how it is done.
 mod error;
