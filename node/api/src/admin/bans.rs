@@ -28,7 +28,15 @@ takes! {
 
 /// `GET /admin/v1/bans`
 pub(super) async fn list(State(admin): State<Admin>, asked: Asked<After>) -> Answer<At<Bans>> {
-    let after = asked.by.after_miner.zip(asked.by.after_worker);
+    let incomplete = |missing| {
+        let detail = "after_miner and after_worker must be given together";
+        Err(Problem::parameter(missing, detail))
+    };
+    let after = match (asked.by.after_miner, asked.by.after_worker) {
+        (Some(_), None) => return incomplete("after_worker"),
+        (None, Some(_)) => return incomplete("after_miner"),
+        (miner, worker) => miner.zip(worker),
+    };
     let source = admin.source().await;
     let of_this_node = admin.bans.list();
     let now_ms = admin.now_ms();

@@ -105,6 +105,21 @@ async fn bans_of_all_nodes_and_of_this_one_are_listed() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn half_a_cursor_is_rejected_and_the_missing_half_named() -> anyhow::Result<()> {
+    let admin = TestAdmin::start().await?;
+    for (given, missing) in [
+        ("after_miner", "after_worker"),
+        ("after_worker", "after_miner"),
+    ] {
+        let path = format!("/admin/v1/bans?{given}=a");
+        let (status, problem) = admin.socket.ask(Method::GET, &path, None).await?;
+        ensure!(status == 400, "{status} {problem}");
+        ensure!(problem["parameter"] == missing, "{problem}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_ban_is_lifted_once_with_author_and_reason() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     admin.ban(ALICE, "garage")?;
