@@ -3,18 +3,19 @@
 
 export RAFTPOOL_CACHE ?= $(HOME)/.cache/raftpool
 export CARGO_TARGET_DIR ?= $(RAFTPOOL_CACHE)/target
-export ROCKSDB_LIB_DIR ?= $(RAFTPOOL_CACHE)/rocksdb-$(shell ops/setup/rocksdb-version.sh)
-export ROCKSDB_STATIC ?= 1
 export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools check test browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
+# The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
+cargo := ops/bin/cargo.sh
+
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
 
-setup: ## check the toolchain, install missing dependencies and build RocksDB once
+setup: ## check the toolchain, install missing dependencies and provide RocksDB
 	@ops/setup/setup.sh
-	@cargo fetch --locked --quiet # of every platform: the architecture test looks at the whole graph offline
+	@$(cargo) fetch --locked --quiet # of every platform: the architecture test looks at the whole graph offline
 
 dashboard: setup ## build the dashboard that every node serves
 	@ops/setup/dashboard.sh
@@ -23,10 +24,14 @@ dashboard: setup ## build the dashboard that every node serves
 # and the program, the tests and the benchmarks share what is built. What the tests run is a program of
 # their own, with switches that the shipped one lacks; cargo builds it along with them.
 build: setup dashboard ## build the debug binary
-	cargo build --locked --workspace --bin raftpool
+	$(cargo) build --locked --workspace --bin raftpool
+
+# A release links the static RocksDB that is built from source.
+release deb bench bench-parts: export RAFTPOOL_ROCKSDB := source
 
 release: setup dashboard ## build the production binary
-	cargo build --locked --release --workspace --bin raftpool
+	@ops/setup/setup.sh # again, because an earlier goal may have run `setup` for development
+	$(cargo) build --locked --release --workspace --bin raftpool
 
 deb: release ## build a Debian package with the binary, service and documentation
 	@ops/bin/debian-package.sh $(CARGO_TARGET_DIR)/debian
@@ -43,65 +48,67 @@ check-tools: setup
 
 # One invocation, so that the tests of small crates compile while the binary waits for the large ones.
 test-programs: setup dashboard
-	cargo build --locked --workspace --bin raftpool --tests
+	$(cargo) build --locked --workspace --bin raftpool --tests
 
-test-tools: check-tools ## install the test dependencies and build the binaries of earlier releases
+test-tools: check-tools ## install the test dependencies
 	@ops/setup/test-tools.sh
 	@ops/setup/dashboard.sh --browser
+
+earlier-releases: setup ## build the binaries of earlier releases, for the upgrade tests
 	@ops/setup/previous-release.sh
 
 check: lint ## run the lints and the fast tests
-	cargo nextest run --locked --workspace --profile check --lib --test it --test notify --test schema --test secrets
+	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test notify --test schema --test secrets
 
-test: lint test-programs test-tools ## run the lints and all tests
+test: lint test-programs test-tools earlier-releases ## run the lints and all tests
 	cd dashboard && npm run --silent test
-	cargo nextest run --locked --workspace
-	cargo test --locked --workspace --doc
+	$(cargo) nextest run --locked --workspace
+	$(cargo) test --locked --workspace --doc
 
 browser: build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
 	@ops/setup/dashboard.sh --browser
-	cargo build --locked --workspace --bin raftpool-under-test
+	$(cargo) build --locked --workspace --bin raftpool-under-test
 	cd dashboard && npm run --silent browser
 
 lint: check-tools dashboard ## check formatting and lints without changing any file
 	cd dashboard && npm run --silent lint && npm run --silent check
-	cargo fmt --all --check
-	cargo deny --locked check licenses bans sources
-	cargo clippy --locked --workspace --all-targets -- --deny warnings
+	$(cargo) fmt --all --check
+	$(cargo) deny --locked check licenses bans sources
+	$(cargo) clippy --locked --workspace --all-targets -- --deny warnings
 
 fix: setup dashboard ## format the code and apply automatic lint fixes
 	cd dashboard && npm run --silent fix
-	cargo clippy --locked --workspace --all-targets --fix --allow-dirty --allow-staged
-	cargo fmt --all
+	$(cargo) clippy --locked --workspace --all-targets --fix --allow-dirty --allow-staged
+	$(cargo) fmt --all
 
 generated: openapi reference ## regenerate all generated pages and documents
 
 openapi: setup dashboard ## regenerate the OpenAPI document (dashboard/openapi.json) and its types
-	UPDATE_EXPECT=1 cargo test --locked --workspace --test it -- the_committed_document
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- the_committed_document
 	cd dashboard && npm run --silent gen
 
 reference: setup dashboard ## regenerate the configuration, command and metric references
-	UPDATE_EXPECT=1 cargo test --locked --workspace --lib -- the_committed_reference
-	UPDATE_EXPECT=1 cargo test --locked --workspace --test system -- the_committed_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- the_committed_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- the_committed_reference
 
 bench: release ## print a node's capacity table (optimised build)
-	@cargo bench --quiet --locked --workspace --bench capacity
+	@$(cargo) bench --quiet --locked --workspace --bench capacity
 
 bench-parts: release ## run the component benchmarks (optimised build)
-	cargo bench --locked --workspace --bench apply
-	cargo bench --locked --workspace --bench books
-	cargo bench --locked --workspace --bench commit
-	cargo bench --locked --workspace --bench connections
-	cargo bench --locked --workspace --bench api
-	cargo bench --locked --workspace --bench users
-	cargo bench --locked --workspace --bench accounts
-	cargo bench --locked --workspace --bench credits
-	cargo bench --locked --workspace --bench archive
-	cargo bench --locked --workspace --bench attack
-	cargo bench --locked --workspace --bench vardiff
-	cargo bench --locked --workspace --bench pool
-	cargo bench --locked --workspace --bench cluster
-	cargo bench --locked --workspace --bench catch_up
+	$(cargo) bench --locked --workspace --bench apply
+	$(cargo) bench --locked --workspace --bench books
+	$(cargo) bench --locked --workspace --bench commit
+	$(cargo) bench --locked --workspace --bench connections
+	$(cargo) bench --locked --workspace --bench api
+	$(cargo) bench --locked --workspace --bench users
+	$(cargo) bench --locked --workspace --bench accounts
+	$(cargo) bench --locked --workspace --bench credits
+	$(cargo) bench --locked --workspace --bench archive
+	$(cargo) bench --locked --workspace --bench attack
+	$(cargo) bench --locked --workspace --bench vardiff
+	$(cargo) bench --locked --workspace --bench pool
+	$(cargo) bench --locked --workspace --bench cluster
+	$(cargo) bench --locked --workspace --bench catch_up
 
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) cargo test --locked --workspace --test system -- crash:: --nocapture

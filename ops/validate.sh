@@ -103,7 +103,7 @@ in_copy_of_machine() {
 package() {
   need dpkg-shlibdeps
   local file state=0
-  file=$(DPKG_DEB_COMPRESSOR_TYPE=none ops/bin/debian-package.sh --binary "$raftpool" "$temporary/packages")
+  file=$(DPKG_DEB_COMPRESSOR_TYPE=none ops/bin/debian-package.sh --development --binary "$raftpool" "$temporary/packages")
   # shellcheck disable=SC2016
   in_copy_of_machine '
     export DEBIAN_FRONTEND=noninteractive

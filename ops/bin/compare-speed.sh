@@ -12,8 +12,9 @@ shift 2
 [ $# != 0 ] || set -- apply commit pool
 cd "$(dirname "$0")/../.."
 
-cache=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}
-built=${CARGO_TARGET_DIR:-$cache/target}
+export RAFTPOOL_ROCKSDB=source
+. ops/setup/env.sh
+built=$CARGO_TARGET_DIR
 commit=$(grep -E '^[0-9a-f]{40}$' tests/previous-release)
 previous=$built/speed-$commit
 declare -A sources=([new]=$PWD [old]=$previous/sources) targets=([new]=$built [old]=$previous/target)
@@ -21,8 +22,7 @@ declare -A sources=([new]=$PWD [old]=$previous/sources) targets=([new]=$built [o
 # $1 is old or new, the rest is for cargo.
 cargo_of() (
   cd "${sources[$1]}"
-  ROCKSDB_LIB_DIR=$cache/rocksdb-$(ops/setup/rocksdb-version.sh) ROCKSDB_STATIC=1 RAFTPOOL_BENCH_ROUNDS=1 \
-    CARGO_TARGET_DIR=${targets[$1]} cargo "${@:2}" --locked --workspace
+  RAFTPOOL_BENCH_ROUNDS=1 CARGO_TARGET_DIR=${targets[$1]} cargo "${@:2}" --locked --workspace
 )
 
 # The old program is measured by the present benchmarks. Of what is built, it gets only what is not ours.

@@ -1,22 +1,25 @@
 #!/usr/bin/env bash
 # Builds a Debian package with the binary, its service, manual pages and shell completions, and prints
 # its path. The package runs on the Debian release that it is built on, and on newer ones.
-#   ops/bin/debian-package.sh [--binary FILE] [--revision NUMBER] DIRECTORY
+#   ops/bin/debian-package.sh [--binary FILE] [--revision NUMBER] [--development] DIRECTORY
 #     --binary FILE        the binary to package (default: the release build)
 #     --revision NUMBER    package revision; raise it when repackaging the same version (default: 1)
+#     --development        accept a binary that links libraries outside any package; it runs only on this host
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/bin/pages.sh
 
 fail() { printf 'debian-package: %s\n' "$*" >&2; exit 1; }
-usage() { sed -n '2,6s/^# \{0,1\}//p' "$0" >&2; exit 64; }
+usage() { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 64; }
 
 program=${CARGO_TARGET_DIR:-${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/target}/release/raftpool
 revision=1
+shlibdeps_flags=()
 while [ $# -gt 1 ]; do
   case $1 in
     --binary) program=$2; shift 2 ;;
     --revision) revision=$2; shift 2 ;;
+    --development) shlibdeps_flags=(--ignore-missing-info); shift ;;
     *) usage ;;
   esac
 done
@@ -68,17 +71,19 @@ documents() {
 libraries() {
   mkdir -p "$temporary/debian"
   printf 'Source: raftpool\n\nPackage: raftpool\nArchitecture: any\n' >"$temporary/debian/control"
-  (cd "$temporary" && dpkg-shlibdeps -O "$tree/usr/bin/raftpool" 2>/dev/null) | sed -n 's/^shlibs:Depends=//p'
+  (cd "$temporary" && dpkg-shlibdeps --warnings=0 "${shlibdeps_flags[@]}" -O "$tree/usr/bin/raftpool") |
+    sed -n 's/^shlibs:Depends=//p'
 }
 
 control() {
-  local size
+  local size depends
+  depends=$(libraries) || fail "cannot find the packages of the libraries that $program needs; package a release build"
   mkdir -p "$tree/DEBIAN"
   install -m 0755 ops/debian/{postinst,prerm,postrm} "$tree/DEBIAN"
   (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
   size=$(du --summarize --apparent-size --block-size=1024 "$tree/usr" | cut -f1)
   sed -e "s|@version@|$version|" -e "s|@architecture@|$architecture|" -e "s|@maintainer@|$maintainer|" \
-    -e "s|@size@|$size|" -e "s|@libraries@|$(libraries)|" ops/debian/control >"$tree/DEBIAN/control"
+    -e "s|@size@|$size|" -e "s|@libraries@|$depends|" ops/debian/control >"$tree/DEBIAN/control"
 }
 
 umask 022

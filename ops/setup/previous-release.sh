@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Builds the binaries of earlier releases (tests/previous-release, tests/first-release), which the upgrade
-# tests run beside the new one. Each is built once per machine, in a few minutes.
+# Builds the binaries of earlier releases (tests/previous-release, tests/earlier-releases), which the
+# upgrade tests run beside the new one. Each is built once per machine, in a few minutes.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
+. ops/setup/env.sh
 
-cache=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}
-built=${CARGO_TARGET_DIR:-$cache/target}
+cache=$RAFTPOOL_CACHE
+built=$CARGO_TARGET_DIR
 work=
 
 # A shallow clone lacks the commit.
@@ -42,6 +43,7 @@ use_present_profiles() {
   mv "$old.new" "$old"
 }
 
+# $1 is the commit, and the rest selects its binaries.
 build() {
   rm -rf "$work/sources"
   mkdir "$work/sources"
@@ -50,14 +52,19 @@ build() {
   use_present_profiles
   (
     cd "$work/sources"
-    RAFTPOOL_CACHE=$cache ops/setup/setup.sh
-    ROCKSDB_LIB_DIR=$cache/rocksdb-$(ops/setup/rocksdb-version.sh) ROCKSDB_STATIC=1 CARGO_INCREMENTAL=0 \
-      cargo build --locked --quiet --workspace --bin raftpool --target-dir "$work/target"
+    # A release that locks another version of RocksDB cannot use the present library.
+    if ! grep --quiet --fixed-strings "version = \"$rocksdb_version\"" Cargo.lock; then
+      unset ROCKSDB_LIB_DIR ROCKSDB_STATIC
+    fi
+    CARGO_INCREMENTAL=0 cargo build --locked --quiet --workspace "${@:2}" --target-dir "$work/target"
   )
 }
 
-for list in tests/previous-release tests/first-release; do
-  commit=$(grep -E '^[0-9a-f]{40}$' "$list") || fail "$list names no commit: one line of 40 hexadecimal digits"
+commits_in() { grep -E '^[0-9a-f]{40}$' "$1" || fail "$1 names no commit: expected lines of 40 hexadecimal digits"; }
+
+previous=$(commits_in tests/previous-release)
+earlier=$(commits_in tests/earlier-releases)
+for commit in $previous $earlier; do
   directory=$cache/previous-$commit
   [ ! -x "$directory/raftpool" ] || continue
   if ! fetch_commit "$commit"; then
@@ -66,8 +73,14 @@ for list in tests/previous-release tests/first-release; do
   fi
   say "building the release of commit $commit (once; kept in $directory)"
   [ -n "$work" ] || create_work_directory
-  build "$commit"
   mkdir -p "$directory"
+  if [ "$commit" = "$previous" ]; then
+    # Recording a data directory needs the binary whose clock can be set.
+    build "$commit" --bin raftpool --bin raftpool-under-test
+    mv "$work/target/debug/raftpool-under-test" "$directory"
+  else
+    build "$commit" --bin raftpool
+  fi
   # Renamed into place, so that a binary that exists is complete.
   mv "$work/target/debug/raftpool" "$directory/raftpool"
 done

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
 # Makes this machine able to build and test Raftpool: checks the tools, installs what it may,
-# names the exact command for what it may not, and builds RocksDB once as a static library.
+# names the exact command for what it may not, and installs or builds RocksDB once.
 # Safe to run again; does nothing when all is there.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
 
-cache=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}
 check_rust() {
   command -v cargo >/dev/null || fail "cannot find cargo: install Rust 1.95 or newer with rustup, then try again"
   local have want
@@ -54,11 +53,8 @@ combine_rocksdb() {
 
 # Built once per version and machine: every profile and target directory links the same archive.
 build_rocksdb() {
-  local version directory archive build=$cache/rocksdb-build
-  version=$(ops/setup/rocksdb-version.sh)
-  directory=$cache/rocksdb-$version
-  [ -s "$directory/librocksdb.a" ] && return
-  say "building RocksDB $version (first run only; takes several minutes; cached in $directory)"
+  local archive build=$RAFTPOOL_CACHE/rocksdb-build
+  say "building RocksDB ${rocksdb_version#*+} (first run only; takes several minutes; cached in $rocksdb_source)"
   rm -rf "$build"
   combine_rocksdb "$build/sources"
   env -u ROCKSDB_LIB_DIR -u ROCKSDB_STATIC CARGO_PROFILE_DEV_OPT_LEVEL=2 CARGO_PROFILE_DEV_DEBUG=false \
@@ -67,12 +63,35 @@ build_rocksdb() {
   archive=$(find "$build/target" -path '*librocksdb-sys-*/out/librocksdb.a' -printf '%T@ %p\n' |
     sort -n | tail -1 | cut -d' ' -f2-)
   [ -n "$archive" ] || fail "cannot find librocksdb.a in $build after building RocksDB"
-  mkdir -p "$directory"
-  cp "$archive" "$directory/librocksdb.a.new"
-  mv "$directory/librocksdb.a.new" "$directory/librocksdb.a"
+  mkdir -p "$rocksdb_source"
+  cp "$archive" "$rocksdb_source/librocksdb.a.new"
+  mv "$rocksdb_source/librocksdb.a.new" "$rocksdb_source/librocksdb.a"
   rm -rf "$build"
+}
+
+# Only the locked version will do, because the bindings are generated from the crate's own headers.
+# The other variant of the package replaces the allocator.
+install_prebuilt_rocksdb() {
+  command -v micromamba >/dev/null || return 1
+  say "installing RocksDB ${rocksdb_version#*+} from conda-forge"
+  rm -rf "$rocksdb_prebuilt"
+  if ! micromamba create --quiet --yes --prefix "$rocksdb_prebuilt" --override-channels --channel conda-forge \
+    "rocksdb=${rocksdb_version#*+}=*_default"; then
+    say "cannot install this version from conda-forge; using its sources instead"
+    return 1
+  fi
+  touch "$rocksdb_prebuilt/is-complete"
+}
+
+provide_rocksdb() {
+  [ ! -s "$rocksdb_source/librocksdb.a" ] || return 0
+  if [ "${RAFTPOOL_ROCKSDB:-}" != source ]; then
+    if [ -e "$rocksdb_prebuilt/is-complete" ] || install_prebuilt_rocksdb; then return 0; fi
+  fi
+  build_rocksdb
 }
 
 check_rust
 check_native_tools
-build_rocksdb
+. ops/setup/env.sh
+provide_rocksdb

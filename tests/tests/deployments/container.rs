@@ -87,6 +87,10 @@ impl Container {
         };
         container.mount(executable()?, "/usr/local/bin/raftpool", true);
         container.mount(directory.join("resolv.conf"), "/etc/resolv.conf", true);
+        // Unlike a release, a development build may link a shared RocksDB.
+        if let Some(libraries) = option_env!("ROCKSDB_LIB_DIR") {
+            container.mount(libraries.into(), libraries, true);
+        }
         Ok(container)
     }
 

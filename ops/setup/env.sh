@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034
+# The environment in which `make` runs cargo; read it from the root of the repository.
+# RAFTPOOL_ROCKSDB=source selects the static library that is built from source, as releases do.
+
+export RAFTPOOL_CACHE="${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}"
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$RAFTPOOL_CACHE/target}"
+export PATH="$PATH:$RAFTPOOL_CACHE/tools/bin"
+
+# Such as 0.19.0+11.8.1: the version of the crate, then that of RocksDB.
+rocksdb_version=$(awk '/^name = "librocksdb-sys"$/ { getline; gsub(/version = |"/, ""); print; exit }' Cargo.lock)
+rocksdb_source=$RAFTPOOL_CACHE/rocksdb-$rocksdb_version
+rocksdb_prebuilt=$RAFTPOOL_CACHE/rocksdb-prebuilt-${rocksdb_version#*+}
+# Cargo adds these flags to those of .cargo/config.toml, whereas RUSTFLAGS would replace them.
+rustflags_variable=CARGO_TARGET_$(rustc --print host-tuple | tr 'a-z-' 'A-Z_')_RUSTFLAGS
+
+if [ "${RAFTPOOL_ROCKSDB:-}" != source ] && [ -e "$rocksdb_prebuilt/is-complete" ]; then
+  export ROCKSDB_LIB_DIR="$rocksdb_prebuilt/lib"
+  # The library needs the C++ runtime that is installed next to it.
+  export "$rustflags_variable=-C link-arg=-Wl,-rpath,$ROCKSDB_LIB_DIR"
+  unset ROCKSDB_STATIC
+else
+  export ROCKSDB_LIB_DIR="$rocksdb_source" ROCKSDB_STATIC=1
+  unset "$rustflags_variable"
+fi
