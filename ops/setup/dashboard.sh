@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes this machine able to build the dashboard, and with --browser to test it in Chromium; then
-# installs the packages that the lock names and builds it. Does nothing when nothing has changed.
+# installs the packages that the lock names, generates the API's types and builds the site.
+# Does nothing when nothing has changed.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -47,7 +48,9 @@ install_locked() {
 
 build_pages() {
   local sources
-  sources=$(cd dashboard && digest_of package-lock.json openapi.json index.html vite.config.mjs scripts src)
+  # The generated types are not an input: the bundler erases their imports.
+  sources=$(cd dashboard &&
+    digest_of package-lock.json openapi.json index.html vite.config.mjs scripts src ! -name '*schema.d.ts')
   if [ -s dashboard/dist/index.html ] && ! has_changed sources "$sources"; then return 0; fi
   say "building the dashboard"
   (cd dashboard && npm run --silent build)
@@ -57,4 +60,5 @@ build_pages() {
 check_node
 [ "${1:-}" != --browser ] || check_browser
 install_locked
+node dashboard/scripts/types.mjs
 build_pages
