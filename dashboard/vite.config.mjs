@@ -63,7 +63,9 @@ export default defineConfig({
   },
   test: {
     restoreMocks: true,
-    testTimeout: 30_000,
+    // These only end a hung test, and exceed the deadline of a wait in src/testing/setup.ts.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     // Starting afresh for every file takes longer than all tests; files clean up after themselves.
     isolate: false,
     pool: "threads",

@@ -166,7 +166,7 @@ test.each([true, false])(
     });
     const isOperatorRequested = () => asked.some(({ path }) => path === "/admin/v1/operator");
     if (is_panel) {
-      await screen.findByLabelText(login.password, {}, { timeout: 10_000 });
+      await screen.findByLabelText(login.password);
       expect(isOperatorRequested()).toBe(false);
       await enter(login.name, "owner");
     }

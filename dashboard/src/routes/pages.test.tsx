@@ -25,8 +25,6 @@ const PAGES = [
   "/rules",
   "/terms",
 ];
-/** The first page has to be loaded and compiled, on machines that do much else. */
-const DEADLINE = { timeout: 20_000 };
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -40,33 +38,29 @@ async function open(path: string, answers: Answers) {
       <RouterProvider router={router as never} />
     </QueryClientProvider>,
   );
-  const main = await screen.findByRole("main", undefined, DEADLINE);
-  await waitFor(() => expect(main.querySelector("h1, h2")).toBeTruthy(), DEADLINE);
+  const main = await screen.findByRole("main");
+  await waitFor(() => expect(main.querySelector("h1, h2")).toBeTruthy());
   return main;
 }
 
-test.each(PAGES)(
-  "%s says what is wrong when no node can answer",
-  async (path) => {
-    const main = await open(path, { "/": 500 });
-    await waitFor(() => expect(main.querySelector('[aria-busy="true"]')).toBeNull(), DEADLINE);
-    expect(screen.queryByText(common.crashed.title)).toBeNull();
-    if (path !== "/api" && path !== "/rules") {
-      const retries = await screen.findAllByRole("button", { name: common.retry }, DEADLINE);
-      expect(retries.length).toBeGreaterThan(0);
-    }
-  },
-  30_000,
-);
+test.each(PAGES)("%s says what is wrong when no node can answer", async (path) => {
+  const main = await open(path, { "/": 500 });
+  await waitFor(() => expect(main.querySelector('[aria-busy="true"]')).toBeNull());
+  expect(screen.queryByText(common.crashed.title)).toBeNull();
+  if (path !== "/api" && path !== "/rules") {
+    const retries = await screen.findAllByRole("button", { name: common.retry });
+    expect(retries.length).toBeGreaterThan(0);
+  }
+});
 
 test("an address that never mined is told apart from one that is wrong", async () => {
   await open(`/miner/${ADDRESS}`, { "/": 404 });
-  expect(await screen.findByText(miner.unknown.title, undefined, DEADLINE)).toBeTruthy();
+  expect(await screen.findByText(miner.unknown.title)).toBeTruthy();
 });
 
 test("an address that is none is refused without asking", async () => {
   await open(`/miner/${ADDRESS.replace("vs3", "vs4")}`, { "/": 404 });
-  expect(await screen.findByText(miner.invalid, undefined, DEADLINE)).toBeTruthy();
+  expect(await screen.findByText(miner.invalid)).toBeTruthy();
   const asked = vi.mocked(fetch).mock?.calls ?? [];
   expect(asked.filter(([url]) => String(url).includes("/miners/"))).toEqual([]);
 });

@@ -9,8 +9,8 @@ import { forgetSessions } from "@/api/session";
 import { DEFAULT_ADAPTER } from "@/coins";
 import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
 
-// On a machine that does much else, what is waited for takes its time.
-configure({ asyncUtilTimeout: 15_000 });
+// The deadline only ends a hung wait; tests do not set their own.
+configure({ asyncUtilTimeout: 60_000 });
 
 afterEach(() => {
   cleanup();

@@ -1,4 +1,4 @@
-import { fireEvent, screen } from "@testing-library/react";
+import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { checkAddress, shortAddress } from "@/lib/address";
 import { selectCoin } from "@/lib/coin";
@@ -85,7 +85,7 @@ test("a password is reset with a Monero wallet", async () => {
   fireEvent.submit(screen.getByLabelText("Signature"));
   await type("New password", "kettle marble orbit seventeen");
   fireEvent.submit(screen.getByLabelText("New password"));
-  await vi.waitFor(() =>
+  await waitFor(() =>
     expect(asked.filter(({ method }) => method === "POST")).toMatchObject([
       { body: { purpose: "reset", address: STANDARD } },
       { body: { wallet: { address: STANDARD, signature: SIGNATURE } } },

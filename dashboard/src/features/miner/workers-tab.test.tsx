@@ -88,7 +88,7 @@ test("a failed page is not requested again by itself, and the order is marked as
 test("more than 20 pages are loaded only on request", async () => {
   await openPages(Array.from({ length: 22 }, (_, page) => [rated(`rig${page}`, page)]));
   sortBy("24 hours");
-  await screen.findByText("Only the first 20 workers are sorted.", {}, { timeout: 20_000 });
+  await screen.findByText("Only the first 20 workers are sorted.");
   fireEvent.click(screen.getByText("Load more workers"));
   await waitFor(() => expect(names()[0]).toBe("rig21"));
-}, 30_000);
+});

@@ -1,5 +1,5 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { IncidentsPanel } from "./incidents-panel";
 
@@ -15,7 +15,9 @@ const incident = (what: string, more: object) => ({
   ...more,
 });
 
+beforeEach(() => vi.useFakeTimers({ toFake: ["Date"] }));
 afterEach(() => {
+  vi.useRealTimers();
   vi.unstubAllGlobals();
 });
 

@@ -1,13 +1,13 @@
 import { act, render } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Fiat } from "./fiat";
 
+beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
 const usd = () => ({ currency: "USD", price_nano: "51200000", expires_at_ms: Date.now() + 5_000 });
 
 test("a fiat value disappears from an open page when its price expires", () => {
-  vi.useFakeTimers();
   const { container, getByTitle } = render(<Fiat atomic="10000000000" price={usd()} />);
   expect(getByTitle("1 XEL = $0.0512").textContent).toBe("≈ $5.12");
   act(() => void vi.advanceTimersByTime(5_000));

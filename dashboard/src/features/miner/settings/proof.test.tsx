@@ -15,6 +15,8 @@ afterEach(() => {
 });
 
 function visit(answers: Answers = {}) {
+  // The page shows the minutes that are left.
+  vi.useFakeTimers({ toFake: ["Date"] });
   const expires_at_ms = Date.now() + 10 * MINUTE_MS;
   const asked = serve({
     "/api/v1/": 404,

@@ -2,6 +2,7 @@ import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import type { NewToken, OwnToken } from "@/api/ownership";
 import { endSession } from "@/api/session";
+import { poolNow } from "@/lib/clock";
 import { OF_OWNED, OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Asked, problem } from "@/testing/render";
 
@@ -74,10 +75,13 @@ test("a token outlives the session on the page until it is copied", async () => 
 
 test("a token with an end is asked for with its time", async () => {
   const { changes } = shown();
+  const before_ms = poolNow();
   await make({ Expiry: "month" });
   await waitFor(() => expect(changes()).toHaveLength(1));
   const asked = changes()[0]?.body as NewToken | undefined;
-  expect(((asked?.expires_at_ms ?? 0) - Date.now()) / 86_400_000).toBeCloseTo(30, 3);
+  const start_ms = (asked?.expires_at_ms ?? 0) - 30 * 86_400_000;
+  expect(start_ms).toBeGreaterThanOrEqual(before_ms);
+  expect(start_ms).toBeLessThanOrEqual(poolNow());
 });
 
 test.each([
@@ -130,7 +134,7 @@ test("a refused token says why, and what was typed stays", async () => {
 });
 
 test("an expired token is told as such, and does not count as one", async () => {
-  showOwned({ settings: settingsOf({ tokens: [token({ expires_at_ms: Date.now() - 1 })] }) });
+  showOwned({ settings: settingsOf({ tokens: [token({ expires_at_ms: poolNow() - 1 })] }) });
   const tokens = await section();
   expect(tokens.getByText("Expired")).toBeTruthy();
   expect(screen.getByText(/You have no valid token/)).toBeTruthy();
