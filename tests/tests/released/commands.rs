@@ -1,10 +1,12 @@
 //! The command line and the configuration file.
 
-use anyhow::{Result, ensure};
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::make_key;
 use raftpool_tests::command::tell;
 
-use super::list::{Surface, compare, read};
+use super::list::{Surface, add, compare, is_recording, read, released, repository};
 
 /// Commands with their flags (`--output=` takes a value, `--output=json` is one) and arguments (`$1`),
 /// from the page that is made of the program's help. An alias counts as a command or flag of its own.
@@ -79,26 +81,87 @@ fn every_command_and_flag_that_was_released_is_still_there() -> Result<()> {
     compare("command", commands(&read("docs/commands.md")?))
 }
 
-/// The files of a release together have every key that it knew; some keys exclude each other.
+/// The text of each released configuration file, by its name.
+fn configurations() -> Result<BTreeMap<String, String>> {
+    let mut files = BTreeMap::new();
+    for entry in std::fs::read_dir(repository().join("tests/testdata/released"))? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.ends_with(".toml") {
+            files.insert(name, std::fs::read_to_string(entry.path())?);
+        }
+    }
+    ensure!(!files.is_empty(), "no configuration files");
+    Ok(files)
+}
+
+/// The keys of each section in the configuration reference.
+fn documented_keys(page: &str) -> Surface {
+    let (mut keys, mut section) = (Surface::new(), "");
+    for line in page.lines() {
+        if let Some(heading) = line.strip_prefix("## ") {
+            section = heading.trim_matches(['`', '[', ']']);
+        }
+        if let Some((key, _)) = line.strip_prefix("| `").and_then(|row| row.split_once('`')) {
+            let keys = keys.entry(format!("config {section}")).or_default();
+            keys.insert(key.to_owned());
+        }
+    }
+    keys
+}
+
+fn collect_keys(section: &str, value: &toml::Value, keys: &mut Surface) {
+    for item in value.as_array().into_iter().flatten() {
+        collect_keys(section, item, keys);
+    }
+    for (key, value) in value.as_table().into_iter().flatten() {
+        let found = keys.entry(format!("config {section}")).or_default();
+        found.insert(key.clone());
+        let inner = format!("{section}.{key}");
+        collect_keys(inner.trim_start_matches('.'), value, keys);
+    }
+}
+
+/// Some keys exclude each other, so a release has several files.
+#[test]
+fn the_released_configurations_together_set_every_released_key() -> Result<()> {
+    if is_recording() {
+        add(documented_keys(&read("ops/config/reference.md")?))?;
+    }
+    let mut set = Surface::new();
+    for text in configurations()?.values() {
+        collect_keys("", &toml::from_str::<toml::Table>(text)?.into(), &mut set);
+    }
+    for (section, keys) in released("config")? {
+        let missing = &keys - set.entry(section.clone()).or_default();
+        ensure!(missing.is_empty(), "no file sets {section}: {missing:?}");
+    }
+    Ok(())
+}
+
 #[test]
 fn a_configuration_with_every_key_that_was_released_is_accepted() -> Result<()> {
-    for name in ["0.1.0", "0.2.0", "0.2.0-acme-vonage", "0.2.0-gateway"] {
+    for (name, text) in configurations()? {
         let directory = tempfile::tempdir()?;
         let file = directory.path().join("raftpool.toml");
-        let text = read(&format!("tests/testdata/released/{name}.toml"))?;
         std::fs::write(&file, text)?;
         for secret in [
             "wallet-password",
             "mail-password",
             "sms-secret",
             "telegram-token",
+            "bucket-secret",
+            "paypal-secret",
+            "stripe-secret",
+            "monero-wallet-password",
+            "monero-daemon-password",
         ] {
             std::fs::write(directory.path().join(secret), format!("1:{secret}\n"))?;
         }
         let key = rcgen::generate_simple_self_signed(["pool.example".to_owned()])?;
         std::fs::write(directory.path().join("authority.pem"), key.cert.pem())?;
         make_key(directory.path())?;
-        tell(&["config".as_ref(), "check".as_ref(), file.as_os_str()])?;
+        tell(&["config".as_ref(), "check".as_ref(), file.as_os_str()]).context(name)?;
     }
     Ok(())
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
 use anyhow::{Context, Result, ensure};
 
@@ -32,9 +32,13 @@ pub fn released(kind: &str) -> Result<Surface> {
     Ok(surface)
 }
 
+pub fn is_recording() -> bool {
+    std::env::var_os("UPDATE_EXPECT").is_some()
+}
+
 /// Checks that all that was released is in what there is now, or adds what there is to the list.
 pub fn compare(kind: &str, now: Surface) -> Result<()> {
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_recording() {
         return add(now);
     }
     let mut missing = String::new();
@@ -55,10 +59,11 @@ pub fn compare(kind: &str, now: Surface) -> Result<()> {
     Ok(())
 }
 
-fn add(now: Surface) -> Result<()> {
-    // Several tests of this file write to one list.
-    static WRITING: Mutex<()> = Mutex::new(());
-    let _turn = WRITING.lock();
+pub fn add(now: Surface) -> Result<()> {
+    // Tests in several processes write to one list.
+    let directory = repository().join("tests/testdata/released");
+    let lock = File::open(&directory)?;
+    lock.lock()?;
     let mut all = released("")?;
     for (subject, words) in now {
         all.entry(subject).or_default().extend(words);
@@ -71,6 +76,8 @@ fn add(now: Surface) -> Result<()> {
             false => writeln!(text, "{subject}: {}", words.join(" "))?,
         }
     }
-    let file = repository().join("tests/testdata/released/interfaces.txt");
-    Ok(std::fs::write(file, text)?)
+    // Readers take no lock, and must never see a partial file.
+    let new = directory.join("interfaces.new");
+    std::fs::write(&new, text)?;
+    Ok(std::fs::rename(new, directory.join("interfaces.txt"))?)
 }

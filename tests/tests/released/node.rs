@@ -3,14 +3,22 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_monero_chain::regtest;
+use raftpool_tests::cluster::free_address;
+use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
+use raftpool_tests::wait;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::list::{Surface, compare, released, repository};
+use super::list::{Surface, compare, is_recording, read, released, repository};
 
 /// What begins a metric's name; the code has the rest.
-const METRIC_PREFIXES: [&str; 3] = ["", "raftpool_stratum_", "raftpool_payout_"];
+const METRIC_PREFIXES: [&str; 4] = [
+    "",
+    "raftpool_stratum_",
+    "raftpool_payout_",
+    "raftpool_notices_",
+];
 
 /// All of our own code that goes into the program.
 fn sources() -> Result<String> {
@@ -33,7 +41,11 @@ fn sources() -> Result<String> {
 
 /// What a node exports, and the metrics that come with their first event, which the code names.
 async fn metrics(pool: &Pool) -> Result<Surface> {
-    let exported = pool.node.metrics().await?;
+    let exported = wait::until("Monero's metrics are registered", DEADLINE, || async {
+        let text = pool.node.metrics().await?;
+        Ok(text.contains("raftpool_hasher_up").then_some(text))
+    })
+    .await?;
     let announced = exported
         .lines()
         .filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
@@ -41,7 +53,16 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
         |(name, kind): (&str, &str)| (format!("metric {name}"), BTreeSet::from([kind.to_owned()]));
     let mut now: Surface = announced.map(metric).collect();
     let sources = sources()?;
-    for (subject, kind) in released("metric")? {
+    let mut known = released("metric")?;
+    if is_recording() {
+        let page = read("docs/metrics.md")?;
+        let rows = page.lines().filter_map(|line| {
+            let (name, rest) = line.strip_prefix("| `")?.split_once("` | ")?;
+            Some((name, rest.split_once(' ')?.0))
+        });
+        known.extend(rows.map(metric));
+    }
+    for (subject, kind) in known {
         let name = subject.trim_start_matches("metric ");
         let mut names = METRIC_PREFIXES
             .iter()
@@ -59,7 +80,9 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
     let ask = async |method: &str, path: &str| {
-        let path = path.replace("{address}", MINERS[0]);
+        let path = path
+            .replace("{address}", MINERS[0])
+            .replace("{coin}", "monero");
         let url = format!("http://localhost{}", path.replace("{name}", "nobody"));
         let request = http.request(method.parse()?, url).json(&json!({}));
         let answer = request.send().await?;
@@ -82,7 +105,26 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_has_every_metric_and_every_path_for_operators_that_was_released() -> Result<()> {
-    let pool = Pool::start(PoolOptions::default()).await?;
+    // Monero's mining server starts without a daemon.
+    let sections = format!(
+        r#"[backup]
+directory = "backups"
+[coins.monero]
+pool = {{ network = "regtest", address = "{address}" }}
+daemon = {{ urls = ["http://{daemon}"] }}
+options = {{ randomx_mode = "light" }}
+stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
+"#,
+        address = regtest::address(0),
+        daemon = free_address()?,
+    );
+    let pool = Pool::start(PoolOptions {
+        has_accounts: true,
+        has_tls: true,
+        sections,
+        ..PoolOptions::default()
+    })
+    .await?;
     compare("metric", metrics(&pool).await?)?;
     compare("admin", paths_for_operators(&pool).await?)
 }

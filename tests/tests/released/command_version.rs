@@ -1,0 +1,183 @@
+//! Ledger commands: whatever the previous release lacks requires the one command version after its own.
+//!
+//! A node of that release stops at an unknown command, and drops an unknown field and then diverges.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, Result, ensure};
+use prost::Message;
+use prost::encoding::{WireType, encode_key, encode_varint};
+use raftpool_ledger::command::Command;
+use raftpool_ledger::{COMMAND_VERSION, version_needed};
+use raftpool_tests::upgrade::Release;
+
+use super::list::{Surface, add, is_recording, read, released};
+
+const PACKAGE: &str = "raftpool.command.v1.";
+/// The message that holds every command.
+const ROOT: &str = "Command";
+
+struct Field<'a> {
+    name: &'a str,
+    number: u32,
+    kind: &'a str,
+}
+
+/// The fields of each command message in `proto/schema.txt`.
+struct Schema<'a> {
+    messages: BTreeMap<&'a str, Vec<Field<'a>>>,
+    enumerations: BTreeSet<&'a str>,
+}
+
+impl<'a> Schema<'a> {
+    fn parse(text: &'a str) -> Result<Self> {
+        let (mut messages, mut enumerations) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new());
+        for line in text.lines().filter_map(|line| line.strip_prefix(PACKAGE)) {
+            let (path, rest) = line.split_once(" = ").context("no number")?;
+            let (owner, name) = path.rsplit_once('.').context("no field")?;
+            let mut words = rest.split(' ');
+            let number = words.next().context("no number")?.parse()?;
+            // The values of an enumeration have no type.
+            let Some(kind) = words.next_back() else {
+                enumerations.insert(owner);
+                continue;
+            };
+            // `version_needed` sees only the body.
+            if owner != ROOT || rest.contains(" body of ") {
+                let field = Field { name, number, kind };
+                messages.entry(owner).or_default().push(field);
+            }
+        }
+        Ok(Self {
+            messages,
+            enumerations,
+        })
+    }
+
+    fn fields(&self, message: &str) -> &[Field<'a>] {
+        self.messages.get(message).map_or(&[], Vec::as_slice)
+    }
+
+    /// The field's type, if that is a message.
+    fn message_of(&self, field: &Field<'a>) -> Option<&'a str> {
+        let name = field.kind.strip_prefix(PACKAGE);
+        name.filter(|it| !self.enumerations.contains(it))
+    }
+
+    fn surface(&self) -> Surface {
+        let messages = self.messages.iter().map(|(owner, fields)| {
+            let numbers = fields.iter().map(|it| it.number.to_string());
+            (format!("ledger {owner}"), numbers.collect())
+        });
+        messages.collect()
+    }
+
+    /// Encodes a field with a value other than its default; a message is filled to this depth.
+    fn sample(&self, field: &Field<'a>, depth: u32) -> Vec<u8> {
+        if ["string", "bytes"].contains(&field.kind) {
+            return delimited(field.number, b"a");
+        }
+        let Some(message) = self.message_of(field) else {
+            return varint(field.number, 1);
+        };
+        let inner = self.fields(message).iter().filter(|_| depth > 0);
+        let content = Vec::from_iter(inner.flat_map(|it| self.sample(it, depth - 1)));
+        delimited(field.number, &content)
+    }
+
+    /// The path and an encoded sample of each field at or below a message that `known` lacks.
+    fn additions(&self, message: &str, known: &Surface) -> Vec<(String, Vec<u8>)> {
+        let numbers = known.get(&format!("ledger {message}"));
+        let mut found = Vec::new();
+        for field in self.fields(message) {
+            if !numbers.is_some_and(|it| it.contains(&field.number.to_string())) {
+                found.push((field.name.to_owned(), self.sample(field, 2)));
+            } else if let Some(inner) = self.message_of(field).filter(|it| *it != ROOT) {
+                for (path, bytes) in self.additions(inner, known) {
+                    let path = format!("{}.{path}", field.name);
+                    found.push((path, delimited(field.number, &bytes)));
+                }
+            }
+        }
+        found
+    }
+
+    /// The command version that each addition requires.
+    fn versions(&self, known: &Surface) -> Result<BTreeMap<String, u32>> {
+        let mut versions = BTreeMap::new();
+        for (path, bytes) in self.additions(ROOT, known) {
+            let body = Command::decode(bytes.as_slice())?.body;
+            versions.insert(path, version_needed(&body.context("no body")?));
+        }
+        Ok(versions)
+    }
+}
+
+fn varint(number: u32, value: u32) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    encode_key(number, WireType::Varint, &mut bytes);
+    encode_varint(value.into(), &mut bytes);
+    bytes
+}
+
+fn delimited(number: u32, content: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    encode_key(number, WireType::LengthDelimited, &mut bytes);
+    encode_varint(content.len() as u64, &mut bytes);
+    bytes.extend(content);
+    bytes
+}
+
+#[test]
+fn a_release_adds_at_most_one_command_version() -> Result<()> {
+    let next = Release::Previous.command_version() + 1;
+    ensure!(
+        COMMAND_VERSION <= next,
+        "everything that is unreleased must share command version {next}"
+    );
+    Ok(())
+}
+
+#[test]
+fn no_unreleased_command_or_field_claims_a_released_command_version() -> Result<()> {
+    let text = read("proto/schema.txt")?;
+    let schema = Schema::parse(&text)?;
+    if is_recording() {
+        add(schema.surface())?;
+    }
+    let released_version = Release::Previous.command_version();
+    let mut versions = schema.versions(&released("ledger")?)?;
+    versions.retain(|_, version| *version <= released_version);
+    ensure!(
+        versions.is_empty(),
+        "these must require command version {}: {versions:?}",
+        released_version + 1
+    );
+    Ok(())
+}
+
+/// The control for the test above.
+#[test]
+fn a_command_or_field_that_the_list_lacks_is_found_with_its_version() -> Result<()> {
+    let text = read("proto/schema.txt")?;
+    let schema = Schema::parse(&text)?;
+    for (owner, name, path, version) in [
+        (ROOT, "reserve_sale", "reserve_sale", 11),
+        ("AbandonPayout", "reason", "abandon_payout.reason", 1),
+        (
+            "Settings",
+            "history_days",
+            "add_coin.settings.history_days",
+            10,
+        ),
+    ] {
+        let field = schema.fields(owner).iter().find(|it| it.name == name);
+        let number = field.context(name)?.number.to_string();
+        let mut known = schema.surface();
+        let numbers = known.entry(format!("ledger {owner}")).or_default();
+        numbers.remove(&number);
+        let versions = schema.versions(&known)?;
+        ensure!(versions.get(path) == Some(&version), "{path}: {versions:?}");
+    }
+    Ok(())
+}
