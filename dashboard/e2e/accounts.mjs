@@ -1,5 +1,5 @@
 // Accounts from registering to deletion, under one name that leads to all nodes. Each test has an
-// account of its own; the last one kills a node.
+// account of its own; the last login test kills a node.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -27,22 +27,26 @@ const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const IDLE = "xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqt98v9u";
 const NEW_PASSWORD = "walnut ferry candle ninety";
 
-export function accountTests(world) {
-  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("a miner registers, follows an address, groups workers and chooses notices", begin);
-  story("links and tokens read the account until they are revoked", share);
+export function loginTests(world) {
+  const story = (name, steps) => test(name, () => visit(world, steps));
   story("a passkey alone logs in, and gives a fresh proof", passkey);
-  story("a wallet makes an address owned, and replaces the password but no second factor", own);
-  story("on a phone: a mail replaces the password; the account is exported and deleted", leave, {
-    view: "phone",
-  });
   story("a changed password ends the session on another node", changePassword);
   story("a session outlives its node, and the second factor opens a new one", outlive);
 }
 
+export function accountTests(world) {
+  const story = (name, steps, options) => test(name, () => visit(world, steps, options));
+  story("a miner registers, follows an address, groups workers and chooses notices", begin);
+  story("links and tokens read the account until they are revoked", share);
+  story("a wallet makes an address owned, and replaces the password but no second factor", own);
+  story("on a phone: a mail replaces the password; the account is exported and deleted", leave, {
+    view: "phone",
+  });
+}
+
 const minerAt = (world, address) => json(`${world.pool.api(2)}/api/v1/miners/${address}`);
 const hasWorked = (world, address) =>
-  until(`a share of ${address}`, async () => (await minerAt(world, address))?.shares > 0, 120_000);
+  until(`a share of ${address}`, async () => (await minerAt(world, address))?.shares > 0);
 
 async function begin(page, world) {
   await page.goto(world.balancer.url);
@@ -296,15 +300,12 @@ async function outlive(page, world) {
   await register(page, world, "outliving");
   const { secret } = await setUpApp(page, look);
   assert.equal(await servingNode(), 1);
-  await world.pool.kill(1);
-  await until("another node", async () => (await servingNode().catch(() => 1)) !== 1);
+  await world.pool.withoutNode(1, () =>
+    until("another node", async () => (await servingNode().catch(() => 1)) !== 1),
+  );
   // The dead node may have led: only a majority with a leader accepts shares.
   const before = await until("the miner", () => minerAt(world, ALICE));
-  await until(
-    "a share",
-    async () => (await minerAt(world, ALICE))?.shares > before.shares,
-    120_000,
-  );
+  await until("a share", async () => (await minerAt(world, ALICE))?.shares > before.shares);
 
   await link(page, "Overview").click();
   await field(page, "XELIS address").fill(ALICE);

@@ -16,11 +16,7 @@ export function banTests(world) {
       const stop = startMiner(world.pool.stratum(2), MINER, "attic");
       try {
         // Before that, a ban would end with a warning that the address has never mined.
-        await until(
-          "a first share",
-          () => json(`${world.pool.api(1)}/api/v1/miners/${MINER}`),
-          180_000,
-        );
+        await until("a first share", () => json(`${world.pool.api(1)}/api/v1/miners/${MINER}`));
         await banAddress(page, world);
         await banNetwork(page, world);
       } finally {

@@ -1,13 +1,18 @@
 // Chromium, and pages in it that note whatever goes wrong on them.
-import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
+import { DEADLINE_MS } from "./pool.mjs";
 
 // The headless shell needs much less processor time than the complete browser.
 const executablePath = process.env.RAFTPOOL_CHROMIUM ?? "/usr/bin/chromium-headless-shell";
 export const shots = join(dirname(fileURLToPath(import.meta.url)), "shots");
-mkdirSync(shots, { recursive: true });
+
+/** Saves a picture for people to review. No test reads it, so the Rust tests turn this off. */
+export async function screenshot(page, name, options) {
+  if (process.env.RAFTPOOL_SCREENSHOTS === "off") return;
+  await page.screenshot({ path: join(shots, `${name}.png`), ...options });
+}
 
 export const VIEWS = {
   desktop: { viewport: { width: 1280, height: 900 } },
@@ -17,7 +22,7 @@ export const VIEWS = {
 export function launch() {
   // Root has no sandbox to give; nothing but our own pages is opened.
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
-  return chromium.launch({ executablePath, args });
+  return chromium.launch({ executablePath, args, timeout: DEADLINE_MS });
 }
 
 /**
@@ -60,6 +65,7 @@ export async function openPage(
     locale,
     reducedMotion: "reduce",
   });
+  context.setDefaultTimeout(DEADLINE_MS);
   const page = await context.newPage();
   const complaints = [];
   page.on("console", (message) => {
@@ -74,8 +80,6 @@ export async function openPage(
 export async function settled(page) {
   await page.waitForFunction(
     () => document.querySelector("main h1, main h2") && !document.querySelector("main .skeleton"),
-    undefined,
-    { timeout: 30_000 },
   );
 }
 

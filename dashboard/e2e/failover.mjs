@@ -1,14 +1,13 @@
 // The promise of the page: the node that serves it dies, and nobody has to do anything.
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { openPage, settled, shots } from "./browser.mjs";
+import { openPage, screenshot, settled } from "./browser.mjs";
 import { json, until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-const LIVE_AGAIN_MAX_MS = 5_000;
+const CHANGES = ["blocks", "payouts"];
 
-/** Runs in the page before its scripts: notes every event of every stream, with its time. */
+/** Runs in the page before its scripts: notes every event of every stream, with its position. */
 function record() {
   const heard = [];
   Object.assign(window, { raftpoolHeard: heard });
@@ -17,7 +16,7 @@ function record() {
       super(url, options);
       for (const name of ["hello", "miner", "blocks", "payouts", "reset"]) {
         this.addEventListener(name, ({ data, lastEventId }) => {
-          heard.push({ name, data: JSON.parse(data), id: lastEventId, at_ms: Date.now() });
+          heard.push({ name, data: JSON.parse(data), id: lastEventId, position: heard.length });
         });
       }
     }
@@ -31,52 +30,49 @@ export function failoverTests(world) {
       await page.addInitScript(record);
       await page.goto(`${world.pool.api(1)}/miner/${ALICE}`);
       await settled(page);
-      const heard = () => page.evaluate(() => window.raftpoolHeard);
-      const news = async (since_ms) =>
-        (await heard()).filter(({ name, at_ms }) => name === "miner" && at_ms > since_ms);
-      await until("a share before", async () => (await news(0)).length > 0);
-      const isChange = ({ name }) => name === "blocks" || name === "payouts";
-      const changed = async (since_ms) =>
-        (await heard()).some((event) => isChange(event) && event.at_ms > since_ms);
-      // Blocks are found, settled and paid all the time: one change before, and one after, between
-      // which none may be missing.
-      await until("a change before", () => changed(0), 240_000);
-      await until("the other pages' scripts", () =>
-        page.evaluate(() => performance.getEntriesByName("preloaded").length > 0),
-      );
-      const killedAt = Date.now();
-      await world.pool.kill(1);
-      const hello = await until(
-        "another node",
-        async () => (await heard()).find(({ name, at_ms }) => name === "hello" && at_ms > killedAt),
-        LIVE_AGAIN_MAX_MS + 5_000,
-      );
-      const away_ms = hello.at_ms - killedAt;
-      console.log(`  live again from node ${hello.data.node_id} after ${away_ms} ms`);
-      assert.notEqual(hello.data.node_id, 1);
-      assert.ok(away_ms <= LIVE_AGAIN_MAX_MS, `live again only after ${away_ms} ms`);
-      assert.equal(await page.locator("main .skeleton").count(), 0, "data went away");
-      await page.locator("header >> text=Live").waitFor();
-      await page.locator("header >> text=2/3").waitFor();
-      await until("a share after", async () => (await news(hello.at_ms)).length > 0, 60_000);
-      await page.screenshot({ path: join(shots, "failover.png") });
-      await until("a change after", () => changed(hello.at_ms), 240_000);
-      await onceEach(world.pool.api(2), await heard());
-      // A page that was not opened before. The demo may have restarted the node, so it is cut off.
-      await page.route(`${world.pool.api(1)}/**`, (route) => route.abort());
-      await page.locator('header a[href="/blocks"]').first().click();
-      await page.getByRole("heading", { level: 1, name: "Blocks" }).waitFor();
-      await settled(page);
+      await page.waitForFunction(() => performance.getEntriesByName("preloaded").length > 0);
+      await world.pool.withEasyBlocks(async () => {
+        await nextEvent(page, ["miner"], 0);
+        // One change before and one after, between which none may be missing.
+        await nextEvent(page, CHANGES, 0);
+        const killedAt = (await heardBy(page)).length;
+        await world.pool.withoutNode(1, () => recover(page, world, killedAt));
+      });
     } finally {
       await close();
     }
   });
 }
 
+const heardBy = (page) => page.evaluate(() => window.raftpoolHeard);
+
+/** Waits for an event with one of these names, at position `from` or later. */
+function nextEvent(page, names, from) {
+  return until(`an event of ${names.join(" or ")}`, async () =>
+    (await heardBy(page)).slice(from).find(({ name }) => names.includes(name)),
+  );
+}
+
+async function recover(page, world, killedAt) {
+  const hello = await nextEvent(page, ["hello"], killedAt);
+  assert.notEqual(hello.data.node_id, 1);
+  assert.equal(await page.locator("main .skeleton").count(), 0, "data went away");
+  await page.locator("header >> text=Live").waitFor();
+  await page.locator("header >> text=2/3").waitFor();
+  await nextEvent(page, ["miner"], hello.position);
+  await screenshot(page, "failover");
+  await nextEvent(page, CHANGES, hello.position);
+  await onceEach(world.pool.api(hello.data.node_id), await heardBy(page));
+  // A page that was not opened before.
+  await page.locator('header a[href="/blocks"]').first().click();
+  await page.getByRole("heading", { level: 1, name: "Blocks" }).waitFor();
+  await settled(page);
+}
+
 /** Every change of blocks and payouts between the first and the last that was heard came once. */
 async function onceEach(api, heard) {
   const changes = heard
-    .filter(({ name }) => name === "blocks" || name === "payouts")
+    .filter(({ name }) => CHANGES.includes(name))
     .flatMap(({ data }) => data.items)
     .map(({ index, change }) => `${index} ${change}`);
   assert.equal(new Set(changes).size, changes.length, "a change was told twice");

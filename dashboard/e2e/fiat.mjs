@@ -15,7 +15,7 @@ export function fiatTests(world) {
 const operate = ({ pool }, verb, ...rest) => pool.run(["price", verb, pool.config(1), ...rest]);
 
 async function showFiat(page, world) {
-  await operate(world, "set", "0.05", "--for=10m");
+  await operate(world, "set", "0.05");
   await page.goto(`${world.balancer.url}/miner/${ALICE}`);
   const value = page.getByTitle("1 XEL = US$0.05", { exact: true }).first();
   assert.match(await value.textContent(), /^≈ US\$[\d.,]+$/);

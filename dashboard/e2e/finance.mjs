@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { look } from "./look.mjs";
 import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./person.mjs";
-import { json, until } from "./pool.mjs";
 
 const OWNER = "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c";
 
@@ -22,8 +21,6 @@ async function confirm(page, reason) {
 }
 
 async function finance(page, world) {
-  const pool = () => json(`${world.pool.api(1)}/api/v1/pool`);
-  await until("fees", async () => Number((await pool())?.accounts.pool_fees_atomic) > 0, 240_000);
   const { name, password } = world.pool.operator();
   await page.goto(`${world.pool.panel(1)}/panel`);
   await sendPassword(page, name, password);

@@ -1,8 +1,7 @@
 // The question every miner has: does it work? A miner starts, and the page that waits turns green.
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { openPage, settled, shots } from "./browser.mjs";
+import { openPage, screenshot, settled } from "./browser.mjs";
 import { startMiner } from "./pool.mjs";
 
 const NEWCOMER = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
@@ -21,10 +20,10 @@ export function firstShareTests(world) {
       const line = await page.locator("code", { hasText: NEWCOMER }).textContent();
       assert.ok(line.includes(WORKER), line);
       stopMiner = startMiner(world.pool.stratum(2), NEWCOMER, WORKER);
-      await page.locator('[data-state="arrived"]').waitFor({ timeout: 90_000 });
+      await page.locator('[data-state="arrived"]').waitFor();
       const words = await page.locator('[data-state="arrived"]').textContent();
       assert.match(words, /Share accepted!/);
-      await page.screenshot({ path: join(shots, "first-share.png") });
+      await screenshot(page, "first-share");
       await page.getByRole("link", { name: "Open your miner page" }).click();
       await page.getByRole("link", { name: WORKER }).waitFor();
     } finally {

@@ -19,7 +19,7 @@ export function gatewayTests(world) {
   let wallet;
   before(async () => {
     await world.replacePool(["--gateway"]);
-    await until("all nodes", () => world.pool.areReady([1, 2, 3]), 180_000);
+    await until("all nodes", () => world.pool.areReady([1, 2, 3]));
     wallet = await startWallet(world.pool, "seller");
     await offerPayPal(world, wallet);
   });
@@ -36,7 +36,7 @@ export function gatewayTests(world) {
 
 async function offerPayPal({ pool }, { address }) {
   const isKnown = () => json(`${pool.api(1)}/api/v1/miners/${address}`);
-  await until("a share", isKnown, 120_000).finally(startMiner(pool.stratum(2), address, "rig"));
+  await until("a share", isKnown).finally(startMiner(pool.stratum(2), address, "rig"));
   const file = `${pool.config(1)}.gateway`;
   writeFileSync(file, readFileSync(pool.config(1), "utf8") + SETTINGS);
   const operate = (noun, verb, ...rest) => pool.run([noun, verb, file, ...rest, "--reason=test"]);

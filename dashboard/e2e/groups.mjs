@@ -12,7 +12,7 @@ const choice = (within, name) => within.getByRole("combobox", { name, exact: tru
 /** `page` is logged in as "farm", which follows `address` with the workers garage and cellar. */
 export async function groupSteps({ page, world, address, look }) {
   const workers = () => json(`${world.pool.api(1)}/api/v1/miners/${address}/workers`);
-  await until("both workers", async () => (await workers())?.items.length >= 2, 120_000);
+  await until("both workers", async () => (await workers())?.items.length >= 2);
   await groupWorkers(page, look);
   assert.ok(!JSON.stringify(await workers()).includes("boiler"), "a private name is public");
   await addMailbox(page, world);
@@ -85,7 +85,7 @@ async function hearOfLogIn(page, world) {
   // Emails from earlier releases link to the former URL.
   await page.goto(new URL("/account/notices", page.url()).href);
   await page.waitForURL("**/account/notifications");
-  await row(page, "History", "New login").getByText("Sent").waitFor({ timeout: 90_000 });
+  await row(page, "History", "New login").getByText("Sent").waitFor();
   await region(page, "Exceptions").getByText("Group Home").waitFor();
   assert.equal(await choice(page, "Time zone").inputValue(), "Europe/Berlin");
   assert.equal(await field(page, "From").inputValue(), "22:00");

@@ -78,7 +78,7 @@ async function read(page, world) {
 
 function hasPaidFee(world, address) {
   const fees = async () => (await api(world, `/miners/${address}/incentives`))?.open_fees_atomic;
-  return until(`a fee of ${address}`, async () => Number(await fees()) > 1_000, 120_000);
+  return until(`a fee of ${address}`, async () => Number(await fees()) > 1_000);
 }
 
 async function refer(page, world) {
@@ -89,11 +89,14 @@ async function refer(page, world) {
   await register(page, world, "referring", ALICE);
   await link(page, "Fees and referrals").click();
   await button(page, "Create referral code").click();
-  // The confirmation lasts two seconds, so the page watches for it from before the click.
-  await Promise.all([
-    page.waitForFunction(() => document.body.textContent.includes("Copied")),
-    page.getByTitle("Your link").click(),
-  ]);
+  // The confirmation lasts two seconds, so the page records that it has appeared.
+  await page.evaluate(() =>
+    new MutationObserver(() => {
+      window.raftpoolCopied ||= document.body.textContent.includes("Copied");
+    }).observe(document.body, { childList: true, characterData: true, subtree: true }),
+  );
+  await page.getByTitle("Your link").click();
+  await page.waitForFunction(() => window.raftpoolCopied);
   const url = await page.evaluate(() => navigator.clipboard.readText());
   await visit(world, (guest) => arrive(guest, world, url));
 }

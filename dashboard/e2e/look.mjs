@@ -2,34 +2,49 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
-import { measures, settled, shots, VIEWS } from "./browser.mjs";
+import { measures, screenshot, settled, VIEWS } from "./browser.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
+const RULES = {
+  type: "tag",
+  values: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"],
+};
+/** The themes differ only in colours, and these are the rules above that read colours. */
+const COLOUR_RULES = { type: "rule", values: ["color-contrast", "link-in-text-block"] };
 
 /** In both themes and sizes; afterwards the page has its size and theme back. */
 export async function look(page, name) {
   await settled(page);
   const size = page.viewportSize();
-  const wasDark = await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches);
-  const fullPage = (await page.locator("dialog[open]").count()) === 0;
+  const theme = await themeOf(page);
   for (const [view, { viewport }] of Object.entries(VIEWS)) {
     await page.setViewportSize(viewport);
-    for (const colorScheme of ["light", "dark"]) {
-      const which = `${name}-${view}-${colorScheme}`;
-      await page.emulateMedia({ colorScheme });
-      await page.evaluate(comeToRest);
-      await page.screenshot({ path: join(shots, `${which}.png`), fullPage });
-      const { overflow } = await measures(page);
-      assert.ok(overflow <= 0, `${which} scrolls sideways by ${overflow} px`);
-      const found = await violations(page);
-      assert.deepEqual(found, [], `${which}:\n${found.join("\n")}`);
-    }
+    await checkThemes(page, `${name}-${view}`);
   }
   await page.setViewportSize(size);
-  await page.emulateMedia({ colorScheme: wasDark ? "dark" : "light" });
+  await page.emulateMedia({ colorScheme: theme });
 }
+
+/** Checks the page at its present size in its own theme, and then switches to the other one. */
+export async function checkThemes(page, name) {
+  const fullPage = (await page.locator("dialog[open]").count()) === 0;
+  const check = async (theme, rules) => {
+    const which = `${name}-${theme}`;
+    const found = await violations(page, rules);
+    await screenshot(page, which, { fullPage });
+    const { overflow } = await measures(page);
+    assert.ok(overflow <= 0, `${which} scrolls sideways by ${overflow} px`);
+    assert.deepEqual(found, [], `${which}:\n${found.join("\n")}`);
+  };
+  const theme = await themeOf(page);
+  await check(theme, RULES);
+  const colorScheme = theme === "dark" ? "light" : "dark";
+  await page.emulateMedia({ colorScheme });
+  await check(colorScheme, COLOUR_RULES);
+}
+
+const themeOf = (page) =>
+  page.evaluate(() => (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light"));
 
 /** Runs in the page: charts take their new size a frame later. */
 async function comeToRest() {
@@ -39,14 +54,13 @@ async function comeToRest() {
 }
 
 /** What axe finds, one line each. */
-export async function violations(page) {
+export async function violations(page, rules = RULES) {
   // On a scrolled page, the header can cover part of a control.
   await page.evaluate(comeToRest);
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe);
   const { violations: found } = await page.evaluate(
-    (values) =>
-      window.axe.run(document, { runOnly: { type: "tag", values }, resultTypes: ["violations"] }),
-    RULES,
+    (runOnly) => window.axe.run(document, { runOnly, resultTypes: ["violations"] }),
+    rules,
   );
   return found.flatMap((rule) =>
     rule.nodes.map((node) => `${rule.id}: ${node.target.join(" ")}: ${node.failureSummary}`),

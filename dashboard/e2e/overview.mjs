@@ -19,7 +19,7 @@ const region = (page, name) => page.getByRole("region", { name, exact: true });
 
 async function overview(page, world) {
   const workers = () => json(`${world.pool.api(1)}/api/v1/miners/${ALICE}/workers`);
-  await until("both workers", async () => (await workers())?.items.length >= 2, 120_000);
+  await until("both workers", async () => (await workers())?.items.length >= 2);
   const denied = [];
   page.on("response", (response) => response.status() === 401 && denied.push(response.url()));
   await page.goto(`${world.balancer.url}/account`);

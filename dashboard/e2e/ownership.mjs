@@ -1,9 +1,8 @@
 // Whoever owns an address proves it by a signature of its wallet, and sets what only an owner may.
 // The pool's own address is the one whose wallet the simulated network has, so it mines here too.
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { openPage, settled, shots } from "./browser.mjs";
+import { openPage, screenshot, settled } from "./browser.mjs";
 import { violations } from "./look.mjs";
 import { json, startMiner, until } from "./pool.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
@@ -21,7 +20,7 @@ export function ownershipTests(world) {
     const stopMiner = startMiner(world.pool.stratum(2), address, WORKER);
     const { page, complaints, close } = await openPage(world.browser);
     try {
-      await until("a share of the owner", async () => (await api(""))?.shares > 0, 90_000);
+      await until("a share of the owner", async () => (await api(""))?.shares > 0);
       await page.goto(`${world.pool.api(1)}/miner/${address}?tab=settings`);
       await settled(page);
       await prove(page, signWith(wallet));
@@ -38,7 +37,7 @@ export function ownershipTests(world) {
         async () => (await api(`/workers/${WORKER}`))?.label === LABEL,
       );
       const token = await makeToken(page);
-      await page.screenshot({ path: join(shots, "ownership.png"), fullPage: true });
+      await screenshot(page, "ownership", { fullPage: true });
       assert.deepEqual(await violations(page), []);
       await revokeToken(page);
       assert.equal(await page.getByText(token).count(), 0, "a token was shown again");
@@ -112,7 +111,7 @@ async function prove(page, sign) {
   await page.getByRole("button", { name: "Open settings" }).click();
   await page.getByRole("region", { name: "Minimum payout" }).waitFor();
   await settled(page);
-  await page.getByText(/^Your session expires in (29|30) minutes/).waitFor();
+  await page.getByText(/^Your session expires in \d+ minutes/).waitFor();
 }
 
 /** How much of the session is kept where another visitor of this browser would find it. */

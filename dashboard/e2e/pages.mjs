@@ -2,10 +2,9 @@
 // the content security policy is one), no finding of axe, nothing that moves when data arrives, and
 // no scrolling sideways. A picture of each is left in e2e/shots.
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { measures, openPage, settled, shots } from "./browser.mjs";
-import { look as lookInEveryView, violations } from "./look.mjs";
+import { measures, openPage, settled } from "./browser.mjs";
+import { checkThemes, look as lookInEveryView } from "./look.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** What Google's guidance calls good is a tenth; ours is to be next to nothing. */
@@ -29,15 +28,15 @@ export const PAGES = {
 };
 /** These ask for what does not exist, and the browser says so. */
 const ASKS_FOR_MISSING = new Set(["unknown_miner"]);
+/** A page loads in this theme and then switches, because a theme does not affect the layout. */
+const FIRST_THEMES = { desktop: "light", phone: "dark" };
 
 export function pageTests(world) {
   test("a new pool has a chart", () => drawChart(world));
   test("the start page stays still when the list of nodes arrives last", () => lateNodes(world));
   for (const [name, path] of Object.entries(PAGES)) {
-    for (const view of ["desktop", "phone"]) {
-      for (const theme of ["light", "dark"]) {
-        test(`${name} on a ${view}, ${theme}`, () => look(world, { name, path, view, theme }));
-      }
+    for (const [view, theme] of Object.entries(FIRST_THEMES)) {
+      test(`${name} on a ${view}, in both themes`, () => look(world, { name, path, view, theme }));
     }
   }
 }
@@ -88,9 +87,8 @@ async function look(world, { name, path, view, theme }) {
     await page.goto(world.pool.api(1) + path, { waitUntil: "load" });
     await settled(page);
     // Phones hide the indicator while the data is live.
-    await page.locator("header >> text=Live").waitFor({ state: "attached", timeout: 15_000 });
+    await page.locator("header >> text=Live").waitFor({ state: "attached" });
     const seen = await measures(page);
-    await page.screenshot({ path: join(shots, `${name}-${view}-${theme}.png`), fullPage: true });
     const paint = Math.round(seen.paint_ms ?? -1);
     const data = Math.round(seen.data_ms ?? -1);
     console.log(
@@ -98,9 +96,9 @@ async function look(world, { name, path, view, theme }) {
     );
     assert.ok(seen.overflow <= 0, `scrolls sideways by ${seen.overflow} px`);
     assert.ok(seen.shift <= SHIFT_MAX, `things moved by ${seen.shift}:\n${seen.moved.join("\n")}`);
+    await checkThemes(page, `${name}-${view}`);
     const wrong = complaints.filter((text) => !(ASKS_FOR_MISSING.has(name) && /404/.test(text)));
     assert.deepEqual(wrong, []);
-    assert.deepEqual(await violations(page), []);
   } finally {
     await close();
   }

@@ -9,8 +9,6 @@ import { json, until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const TELLER = { name: "teller", password: PASSWORD };
-/** A block has to be found and to mature first. */
-const PAYOUT_DEADLINE_MS = 400_000;
 
 export function panelTests(world) {
   const story = (name, steps, options) => test(name, () => visit(world, steps, options));
@@ -231,7 +229,8 @@ async function support(page, world) {
 async function approve(page, world) {
   const read = (node, path) => json(`${world.pool.api(node)}/api/v1${path}`);
   const waiting = async () => (await read(1, "/payouts"))?.items.find((one) => one.awaits_approval);
-  const { id } = await until("a payout that waits", waiting, PAYOUT_DEADLINE_MS);
+  if (!(await waiting())) await world.pool.findBlock();
+  const { id } = await world.pool.untilStable("a payout that waits", waiting);
   const leader = await until("a leader", async () => (await read(1, "/nodes"))?.leader_id);
   const [first, second] = [1, 2, 3].filter((node) => node !== leader);
   const payout = (within) => region(within, `Payout ${id}`);
@@ -268,10 +267,10 @@ async function approve(page, world) {
   await button(page, "Approve").click();
   await world.pool.kill(leader);
   await sendThroughElection(page);
-  await until(
+  await world.pool.untilStable(
     "the payout to be confirmed",
     async () => (await read(first, `/payouts/${id}`))?.status === "confirmed",
-    PAYOUT_DEADLINE_MS,
+    first,
   );
   await row(region(page, "History"), `teller, ${world.pool.operator().name}`)
     .getByText("Confirmed")

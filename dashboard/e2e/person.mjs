@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { openPage, shots } from "./browser.mjs";
 
 export const PASSWORD = "kettle marble orbit seventeen";
-const STEP_DEADLINE_MS = 60_000;
 
 export const button = (within, name) => within.getByRole("button", { name, exact: true });
 export const field = (within, label) => within.getByLabel(label, { exact: true });
@@ -15,7 +14,6 @@ export const loggedIn = (page) => button(page, "Log out").waitFor();
 /** Runs `steps` in a browser of its own, which may complain of refused requests and nothing else. */
 export async function visit(world, steps, options) {
   const { page, complaints, close } = await openPage(world.browser, options);
-  page.setDefaultTimeout(STEP_DEADLINE_MS);
   try {
     await steps(page, world);
     assert.deepEqual(

@@ -5,27 +5,49 @@ import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 
-const START_DEADLINE_MS = 120_000;
-const STOP_DEADLINE_MS = 30_000;
+/** Only ends a hung wait. Every wait has this deadline, and no test sets its own. */
+export const DEADLINE_MS = 180_000;
+
+/** The miners compete with the browser, so they hash little and get shares of low difficulty. */
+const MINER_LOAD_PERCENT = 5;
+const DIFFICULTIES = {
+  RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "30",
+  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "10",
+};
+/** At this network difficulty, about every second share is a block. */
+const EASY_DIFFICULTY = 60;
+/** The demo's own interval, which a change of the difficulty has to repeat. */
+const FOREIGN_BLOCK_EVERY_MS = 2_000;
 
 const target = process.env.CARGO_TARGET_DIR ?? join(homedir(), ".cache/raftpool/target");
 /** The shipped program has no clock that a test can move. */
 export const program = process.env.RAFTPOOL_PROGRAM ?? join(target, "debug/raftpool-under-test");
 
 /** Asks again until `probe` gives something, or says what was waited for. */
-export async function until(what, probe, deadline_ms = 60_000) {
-  const end = Date.now() + deadline_ms;
+export async function until(what, probe) {
+  const end = Date.now() + DEADLINE_MS;
   for (;;) {
     const found = await probe();
     if (found) return found;
-    if (Date.now() > end) throw new Error(`waited ${deadline_ms} ms for ${what}`);
+    if (Date.now() > end) throw new Error(`waited ${DEADLINE_MS} ms for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }
 
 export async function json(url) {
-  const response = await fetch(url, { signal: AbortSignal.timeout(10_000) });
+  const response = await fetch(url, { signal: AbortSignal.timeout(DEADLINE_MS) });
   return response.ok ? response.json() : null;
+}
+
+async function post(url, body) {
+  const response = await fetch(url, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(DEADLINE_MS),
+  });
+  if (!response.ok) throw new Error(`cannot post to ${url}: ${await response.text()}`);
+  return response.json();
 }
 
 /** Starts a pool whose nodes have `env` as well, with `more` options of the demo; `stop` ends it and removes what it wrote. */
@@ -36,9 +58,9 @@ export async function startPool(env, more = []) {
   // For every process that the tests start.
   process.env.RAFTPOOL_TEST_CLOCK_FILE = clock;
   // The tests create their own accounts and incentives.
-  const options = ["--plain", "--load=25", "--no-sample-data", ...more];
+  const options = ["--plain", `--load=${MINER_LOAD_PERCENT}`, "--no-sample-data", ...more];
   const child = spawn(program, ["demo", "--directory", directory, ...options], {
-    env: { ...process.env, ...env },
+    env: { ...process.env, ...DIFFICULTIES, ...env },
     stdio: ["ignore", "pipe", "pipe"],
   });
   let output = "";
@@ -58,14 +80,11 @@ export async function startPool(env, more = []) {
   const network = () => JSON.parse(readFileSync(join(directory, "network.json"), "utf8"));
   const operatorFile = join(directory, "operator.json");
   const isServing = (id) => (addresses(id)?.stratum.length ?? 0) > 0;
-  await until(
-    "the demo to serve",
-    () => {
-      if (child.exitCode !== null) throw new Error(`the demo ended: ${output}`);
-      return [1, 2, 3].every(isServing) && existsSync(operatorFile);
-    },
-    START_DEADLINE_MS,
-  );
+  await until("the demo to serve", () => {
+    if (child.exitCode !== null) throw new Error(`the demo ended: ${output}`);
+    return [1, 2, 3].every(isServing) && existsSync(operatorFile);
+  });
+  const kill = (id) => run(["demo", "kill", String(id), "--directory", directory]);
   return {
     directory,
     api: (id) => `http://${addresses(id).api}`,
@@ -92,20 +111,77 @@ export async function startPool(env, more = []) {
         const pool = await json(`http://${addresses(id)?.api}/api/v1/pool`).catch(() => null);
         return pool?.node.now_ms >= time_ms;
       };
-      await until("the nodes to accept the time", async () =>
-        (await Promise.all([1, 2, 3].map(hasAccepted))).every(Boolean),
-      );
+      await until("the nodes to accept the time", async () => {
+        await produceBlocks(network());
+        return (await Promise.all([1, 2, 3].map(hasAccepted))).every(Boolean);
+      });
     },
-    kill: (id) => run(["demo", "kill", String(id), "--directory", directory]),
+    /** Mines until the pool has one more block. */
+    findBlock: async () => {
+      const totals = async () => (await json(`http://${addresses(1).api}/api/v1/pool`))?.totals;
+      const { blocks } = await until("the pool's totals", totals);
+      const isFound = async () => (await totals())?.blocks > blocks;
+      await withEasyBlocks(network(), () => until("a block", isFound));
+    },
+    withEasyBlocks: (steps) => withEasyBlocks(network(), steps),
+    untilStable: (what, probe, id = 1) =>
+      untilStable(network(), `http://${addresses(id).api}`, what, probe),
+    kill,
+    /** Kills a node, and suspends the demo so that it cannot restart the node during `steps`. */
+    withoutNode: async (id, steps) => {
+      child.kill("SIGSTOP");
+      try {
+        await kill(id);
+        await steps();
+      } finally {
+        child.kill("SIGCONT");
+      }
+    },
     stop: async () => {
       child.kill("SIGINT");
       const ended = new Promise((resolve) => child.once("exit", resolve));
-      const timer = setTimeout(() => child.kill("SIGKILL"), STOP_DEADLINE_MS);
+      const timer = setTimeout(() => child.kill("SIGKILL"), DEADLINE_MS);
       if (child.exitCode === null) await ended;
       clearTimeout(timer);
       rmSync(directory, { recursive: true, force: true });
     },
   };
+}
+
+/** Adds other miners' blocks. A block is stable below 24 more, which otherwise takes 48 seconds. */
+function produceBlocks({ control }) {
+  return post(`${control}/control/produce_blocks`, { count: 2 });
+}
+
+/** Runs `steps` while the pool finds a block every few seconds instead of every twenty. */
+async function withEasyBlocks(network, steps) {
+  const { control, daemon } = network;
+  const setDifficulty = async (difficulty) => {
+    await post(`${control}/control/auto_mine`, { every_ms: FOREIGN_BLOCK_EVERY_MS, difficulty });
+    // A new block makes the nodes fetch a template with this difficulty.
+    await produceBlocks(network);
+  };
+  const request = { jsonrpc: "2.0", id: 1, method: "get_difficulty" };
+  const { result } = await post(`${daemon}/json_rpc`, request);
+  await setDifficulty(EASY_DIFFICULTY);
+  try {
+    return await steps();
+  } finally {
+    await setDifficulty(Number(result.difficulty));
+  }
+}
+
+/** Like `until`, and extends the chain while a block or a payout waits to become stable. */
+function untilStable(network, api, what, probe) {
+  const has = async (list, wanted) =>
+    (await json(`${api}/api/v1/${list}?limit=5`))?.items.some(({ status }) => status === wanted);
+  return until(what, async () => {
+    const found = await probe();
+    if (!found && ((await has("blocks", "maturing")) || (await has("payouts", "signed")))) {
+      await produceBlocks(network);
+    }
+    return found;
+  });
 }
 
 async function isReady({ api }) {
@@ -127,7 +203,9 @@ function run(args, input = "", env = {}) {
 /** A miner of one's own; the function it gives ends it. */
 export function startMiner(pool, address, worker) {
   const args = ["miner", `--pool=${pool}`, `--address=${address}`, `--worker=${worker}`];
-  const child = spawn(program, [...args, "--threads=1", "--load=50"], { stdio: "ignore" });
+  const child = spawn(program, [...args, "--threads=1", `--load=${2 * MINER_LOAD_PERCENT}`], {
+    stdio: "ignore",
+  });
   return () => child.kill("SIGKILL");
 }
 

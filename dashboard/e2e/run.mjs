@@ -1,10 +1,10 @@
 // The dashboard in a browser, against a real three-node pool. One pool serves all parts, in their
 // order; those that kill a node come late, and the one that moves the pool's clock later.
-// `npm run browser -- accounts panel` runs only these.
+// `npm run browser -- accounts panel` runs only these; `main` and `remaining` name the two suites.
 
 import { rmSync } from "node:fs";
 import { after, before, describe } from "node:test";
-import { accountTests } from "./accounts.mjs";
+import { accountTests, loginTests } from "./accounts.mjs";
 import { alertTests } from "./alerts.mjs";
 import { startBalancer } from "./balancer.mjs";
 import { banTests } from "./bans.mjs";
@@ -35,6 +35,7 @@ const PARTS = {
   translated: translationTests,
   languages: languageTests,
   branding: brandingTests,
+  login: loginTests,
   failover: failoverTests,
   accounts: accountTests,
   invitations: invitationTests,
@@ -47,10 +48,17 @@ const PARTS = {
   // Last, because it replaces the pool with one that has a payment provider.
   gateways: gatewayTests,
 };
-const wanted = process.argv.slice(2);
+/** `make test` runs these, and `make test-full` adds every other part. */
+const MAIN = ["pages", "login", "failover"];
+const SUITES = new Map([
+  ["main", MAIN],
+  ["remaining", Object.keys(PARTS).filter((name) => !MAIN.includes(name))],
+]);
+const wanted = process.argv.slice(2).flatMap((name) => SUITES.get(name) ?? name);
 const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));
 if (unknown) {
-  console.error(`there is no part "${unknown}"; these are: ${Object.keys(PARTS).join(", ")}`);
+  const names = [...SUITES.keys(), ...Object.keys(PARTS)].join(", ");
+  console.error(`invalid part "${unknown}": expected one of ${names}`);
   process.exit(2);
 }
 
@@ -74,6 +82,15 @@ async function replacePool(options) {
   apis = [1, 2, 3].map(world.pool.api);
 }
 
+/** Gives the pages a settled block, fees and a confirmed payout to show. */
+async function payOnce(pool) {
+  const payouts = async () => (await json(`${pool.api(1)}/api/v1/payouts`))?.items ?? [];
+  await pool.findBlock();
+  await pool.untilStable("a first payout", async () =>
+    (await payouts()).some(({ status }) => status === "confirmed"),
+  );
+}
+
 describe("dashboard", { concurrency: false }, () => {
   before(async () => {
     if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
@@ -81,11 +98,7 @@ describe("dashboard", { concurrency: false }, () => {
     world.mailbox = await startMailbox();
     await world.replacePool();
     world.browser = await launch();
-    await until(
-      "a first block",
-      async () => (await json(`${world.pool.api(1)}/api/v1/pool`))?.totals.blocks > 0,
-      240_000,
-    );
+    await payOnce(world.pool);
   });
   after(async () => {
     await world.browser?.close();
@@ -97,7 +110,7 @@ describe("dashboard", { concurrency: false }, () => {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     describe(name, () => {
       // The demo starts a node again that the part before has killed.
-      before(() => until("all nodes", () => world.pool.areReady([1, 2, 3]), 180_000));
+      before(() => until("all nodes", () => world.pool.areReady([1, 2, 3])));
       tests(world);
     });
   }

@@ -1,8 +1,7 @@
 // Pages that the browser translates: they go on to live, and what a machine reads stays as it is.
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { openPage, settled, shots } from "./browser.mjs";
+import { openPage, screenshot, settled } from "./browser.mjs";
 import { until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
@@ -49,10 +48,11 @@ export function translationTests(world) {
     const text = () => page.locator("main").innerText();
     const isAlive = async () => {
       const before = await page.evaluate(() => window.raftpoolTranslated.texts);
-      await until(
+      // A block leads to a settlement and a payout, so that every page has news.
+      await world.pool.findBlock();
+      await world.pool.untilStable(
         `${NEWS} new texts on ${page.url()}`,
         async () => (await page.evaluate(() => window.raftpoolTranslated.texts)) >= before + NEWS,
-        120_000,
       );
       assert.deepEqual(complaints, []);
     };
@@ -71,8 +71,8 @@ export function translationTests(world) {
       const hashes = async () => new Set((await text()).match(/[0-9a-f]{8}…[0-9a-f]{6}/g));
       const before = await hashes();
       const hasNews = async () => [...(await hashes())].some((hash) => !before.has(hash));
-      await until("another block on the page", hasNews, 240_000);
-      await page.screenshot({ path: join(shots, "translated.png") });
+      await world.pool.withEasyBlocks(() => until("another block on the page", hasNews));
+      await screenshot(page, "translated");
       await page.goto(`${api}/miner/${ALICE}`, { waitUntil: "load" });
       await settled(page);
       await page.evaluate(translate);

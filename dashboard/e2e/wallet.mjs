@@ -1,6 +1,7 @@
 // A wallet for the browser: XSWD as xelis_wallet 1.23 speaks it (src/api/xswd), with the signatures
 // of the simulated network's wallet. Its fixed port is never opened: the page's socket is routed.
 import assert from "node:assert/strict";
+import { DEADLINE_MS } from "./pool.mjs";
 
 /** Has the wallet of the simulated network sign a text, as its owner would by hand. */
 export function signWith({ url, user, password }) {
@@ -10,7 +11,7 @@ export function signWith({ url, user, password }) {
       method: "POST",
       headers: { authorization, "content-type": "application/json" },
       body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "sign_data", params: text }),
-      signal: AbortSignal.timeout(10_000),
+      signal: AbortSignal.timeout(DEADLINE_MS),
     });
     const { result, error } = await response.json();
     assert.match(String(result), /^[0-9a-f]{128}$/, JSON.stringify(error));
