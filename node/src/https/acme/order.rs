@@ -103,14 +103,9 @@ pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::R
         Proof::Http => ChallengeType::Http01,
         Proof::Dns => ChallengeType::Dns01,
     };
-    prove(&mut order, &kind).await?;
-    match order.poll_ready(&PATIENCE).await {
-        Ok(OrderStatus::Ready) => {}
-        Ok(_) | Err(Error::Api(_)) => {
-            let doubts = doubts(&mut order).await;
-            bail!("domain validation failed: {doubts}")
-        }
-        Err(error) => return Err(error).context("cannot complete domain validation"),
+    if !validate(&mut order, &kind).await? {
+        let doubts = doubts(&mut order).await;
+        bail!("domain validation failed: {doubts}");
     }
     let key = order
         .finalize()
@@ -141,6 +136,23 @@ async fn texts(order: &mut Order) -> anyhow::Result<Vec<ChallengeText>> {
         });
     }
     Ok(texts)
+}
+
+/// Requests validation of all names, and returns whether the CA has validated them.
+async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<bool> {
+    if let Err(error) = prove(order, kind).await {
+        // A CA can finish a validation before it responds to the request for it. instant-acme returns
+        // the failed challenge's error like a rejected request; only the order's status tells which.
+        return match order.refresh().await {
+            Ok(state) if state.status == OrderStatus::Invalid => Ok(false),
+            _ => Err(error),
+        };
+    }
+    match order.poll_ready(&PATIENCE).await {
+        Ok(status) => Ok(status == OrderStatus::Ready),
+        Err(Error::Api(_)) => Ok(false),
+        Err(error) => Err(error).context("cannot complete domain validation"),
+    }
 }
 
 /// Lets the authority ask.
@@ -181,3 +193,6 @@ async fn doubts(order: &mut Order) -> String {
         false => doubts.join("; "),
     }
 }
+
+#[cfg(test)]
+mod tests;
