@@ -1,5 +1,5 @@
-//! An authority that gives certificates by ACME: Let's Encrypt's test server `pebble`, which refuses
-//! every twentieth nonce and now and then a name's old proof, and asks names at a port of our choice.
+//! An authority that gives certificates by ACME: Let's Encrypt's test server `pebble`, which now and
+//! then refuses a name's old proof, and asks names at a port of our choice.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,6 +7,7 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
+use hickory_proto::rr::RecordType;
 use rcgen::{CertificateParams, KeyPair};
 use serde_json::json;
 use tempfile::TempDir;
@@ -15,7 +16,7 @@ use tokio::process::{Child, Command};
 
 use crate::cluster::free_address;
 use crate::processes::DEADLINE;
-use crate::wait;
+use crate::{names, wait};
 
 /// For how long its certificates are good. They are renewed when a third of it is left.
 const LIFE_S: u64 = 75;
@@ -63,8 +64,8 @@ impl Authority {
             Command::new(program)
                 .args(arguments)
                 .env("PEBBLE_VA_NOSLEEP", "1")
-                // At the default of 5 %, three rejections in a row can postpone an order by minutes.
-                .env("PEBBLE_WFE_NONCEREJECT", "1")
+                // Three random rejections in a row would postpone an order by minutes.
+                .env("PEBBLE_WFE_NONCEREJECT", "0")
                 .stdin(Stdio::null())
                 .stdout(log.try_clone()?)
                 .stderr(log.try_clone()?)
@@ -75,6 +76,7 @@ impl Authority {
                 })
         };
         let mut children = Vec::new();
+        let has_own_dns = dns.is_none();
         let dns = match dns {
             Some(dns) => dns,
             None => {
@@ -93,6 +95,11 @@ impl Authority {
             hosts,
         };
         wait::until("the authority is up", DEADLINE, || async {
+            // A validation fails permanently if the name server is not listening yet.
+            if has_own_dns {
+                let response = names::ask(dns, "pool.example.", RecordType::A).await?;
+                response.context("its name server does not respond")?;
+            }
             Ok(TcpStream::connect(address).await.ok())
         })
         .await

@@ -218,7 +218,7 @@ async fn a_name_that_nobody_answers_for_is_told_and_plain_http_goes_on() -> Resu
         Ok(pool.node_log().contains(told).then_some(()))
     })
     .await
-    .with_context(|| authority.log())?;
+    .with_context(|| pool.node_log() + &authority.log())?;
     ensure!(pool.node.metric(FAULTS).await? > 0.0);
     let api = pool.node.addresses().context("it does not run")?.api;
     let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none());
