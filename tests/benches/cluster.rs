@@ -5,6 +5,9 @@
 //! with three, in rounds that take turns, so that other load on the machine hits both; and the
 //! lag and memory of the nodes while load goes on, for `RAFTPOOL_BENCH_LOAD_SECONDS` (60). The usual
 //! timing is used, not that of the tests.
+//!
+//! Then it prints how long a due payout takes under each partial fault of the leader (promise P10),
+//! with the timing of the chaos tests.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -12,6 +15,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use raftpool_devnet::Endpoint::{Daemon, Wallet};
+use raftpool_tests::chaos::Who::{Follower, Leader};
+use raftpool_tests::chaos::{self, PartialFault, RunOptions, Schedule};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
 use raftpool_tests::miner::ScriptedMiner;
@@ -38,7 +44,37 @@ async fn run() -> Result<()> {
     for member in one.members() {
         member.process.stop().await;
     }
-    steady(&three, number("RAFTPOOL_BENCH_LOAD_SECONDS", 60)?).await
+    steady(&three, number("RAFTPOOL_BENCH_LOAD_SECONDS", 60)?).await?;
+    for member in three.members() {
+        member.process.kill().await;
+    }
+    liveness().await
+}
+
+async fn liveness() -> Result<()> {
+    let schedule = Schedule {
+        partial: vec![
+            PartialFault::Clock {
+                who: Leader,
+                offset_ms: 365 * 86_400_000,
+                restarts: false,
+            },
+            PartialFault::Dead(Leader, Wallet),
+            PartialFault::Hanging(Leader, Wallet),
+            PartialFault::Dead(Leader, Daemon),
+            PartialFault::Hanging(Leader, Daemon),
+            PartialFault::SlowDisk(Leader, 200),
+            PartialFault::FullDisk,
+            PartialFault::OneWay(Leader, Follower(0)),
+        ],
+        ..Schedule::default()
+    };
+    let report = chaos::run(RunOptions::with_payouts(1), &schedule, true).await?;
+    println!("longest time from a payout being due to its confirmation");
+    for (fault, longest) in &report.confirmations {
+        println!("  {fault:?}: {longest:.1?}");
+    }
+    report.ensure_clean()
 }
 
 fn options(nodes: u64) -> ClusterOptions {

@@ -30,7 +30,7 @@ use crate::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, SHORT_ELECTI
 use crate::processes::PoolOptions;
 use crate::{environment, wait};
 
-pub use fault::{Fault, PartialFault, Who};
+pub use fault::{Fault, PartialFault, ShareFault, Who};
 pub use load::{Habit, Load, LoadOptions};
 pub use nemesis::Nemesis;
 pub use places::Places;
@@ -45,6 +45,8 @@ const FOREIGN_BLOCK_EVERY_MS: u64 = 300;
 const FOREIGN_CLOCK_AHEAD_MS: u64 = 1_500;
 /// Shares that must be accepted before and after the faults, so that a run shows something.
 const PROGRESS_SHARES: u64 = 20;
+/// Reads, and as many writes, that the history needs for its check to mean something.
+const OPERATIONS_MIN: usize = 10;
 
 /// How a run is made.
 #[derive(Debug, Clone)]
@@ -59,6 +61,8 @@ pub struct RunOptions {
     pub seed: u64,
     /// How long a cluster may need to be well again when nothing disturbs it any more.
     pub patience: Duration,
+    /// How long the liveness check waits for a due payout before it reports a violation.
+    pub confirmation_timeout: Duration,
     /// Whether the files of a run with violations are kept.
     pub keeps_files: bool,
 }
@@ -95,6 +99,7 @@ impl RunOptions {
             register: RegisterOptions::default(),
             seed,
             patience: HEALING_DEADLINE,
+            confirmation_timeout: HEALING_DEADLINE,
             keeps_files: true,
         }
     }
@@ -119,6 +124,7 @@ impl RunOptions {
             register: RegisterOptions::default(),
             seed,
             patience: HEALING_DEADLINE,
+            confirmation_timeout: HEALING_DEADLINE,
             keeps_files: true,
         }
     }
@@ -140,6 +146,8 @@ pub struct Report {
     pub payouts: u64,
     /// Reads and writes of the register, and how many of the writes are unknown.
     pub register: (usize, usize, usize),
+    /// The longest time from a payout being due to its confirmation, under each partial fault.
+    pub confirmations: Vec<(PartialFault, Duration)>,
     /// What must not happen and did.
     pub violations: Vec<String>,
 }
@@ -208,31 +216,35 @@ impl Run {
         network
             .control("produce_blocks", json!({"count": 2}))
             .await?;
+        let nemesis = Nemesis::new(&self.pool, &self.timeline, is_alone);
+        let tallies = Tallies::default();
+        // On an idle chain and without load, so that no delay can make these shares stale.
+        for fault in &schedule.shares {
+            self.record(nemesis.strike_share(*fault, &tallies).await);
+        }
         let mining = json!({"every_ms": FOREIGN_BLOCK_EVERY_MS,
             "ahead_ms": FOREIGN_CLOCK_AHEAD_MS});
         network.control("auto_mine", mining).await?;
-        let load = Load::start(&self.pool, &self.options.load, self.options.seed);
         let seed = self.options.seed;
+        let load = Load::start_with(&self.pool, &self.options.load, seed, tallies);
         let clients = Clients::start(&self.pool, &self.options.register, seed).await?;
-        self.expect_progress(&load, "before any fault").await;
+        self.expect_progress(&load, HEALING_DEADLINE, "before any fault")
+            .await;
 
-        let nemesis = Nemesis::new(&self.pool, &self.timeline, is_alone);
         let (links, nodes) =
             tokio::join!(nemesis.run(&schedule.links), nemesis.run(&schedule.nodes));
         for lane in [links, nodes] {
             self.record(lane);
         }
         self.record(nemesis.heal().await);
-        self.expect_progress(&load, "after everything was mended")
+        self.expect_progress(&load, self.options.patience, "after everything was mended")
             .await;
         if self.options.cluster.pool.hashing {
             self.record(self.wait_for_settled_block().await);
         }
-        for fault in &schedule.partial {
-            // Only then is the fault the only one.
-            self.record(self.pool.wait_healthy(self.options.patience).await);
-            let checked = nemesis.impose(*fault, self.check_liveness(&load)).await;
-            self.record(checked.with_context(|| format!("{fault:?}")));
+        let confirmations = self.impose_each(&nemesis, &schedule.partial, &load).await;
+        if is_alone {
+            self.record(clients.wait_for_operations(OPERATIONS_MIN).await);
         }
 
         let (history, complaints) = clients.stop().await;
@@ -247,12 +259,12 @@ impl Run {
             shares: tallies.total(),
             payouts: payouts.unwrap_or_default(),
             register: history.counts(),
+            confirmations,
             violations: self.timeline.violations(),
         })
     }
 
-    async fn expect_progress(&self, load: &Load, when: &str) {
-        let patience = self.options.patience;
+    async fn expect_progress(&self, load: &Load, patience: Duration, when: &str) {
         match load.progresses(PROGRESS_SHARES, patience).await {
             true => self.timeline.note(format_args!("shares count {when}")),
             false => self.timeline.violation(format_args!(

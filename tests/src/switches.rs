@@ -6,6 +6,7 @@
 mod clock;
 mod crash;
 mod faults;
+mod lost_response;
 mod sabotaged;
 mod simcoin;
 
@@ -21,11 +22,14 @@ use raftpool_store::Fault;
 pub use clock::{CLOCK_FILE_VARIABLE, shift_clock, write_clock_file};
 use crash::{CRASH_FILE_VARIABLE, CRASH_VARIABLE, crash_hook};
 use faults::Faults;
+use lost_response::LostResponse;
 use sabotaged::{Sabotage, Sabotaged};
 pub use simcoin::{SIMCOIN, register_simcoin};
 
 /// Names a file whose lines say how the disk fails at present.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
+/// If set, the response to the first committed batch of shares is lost.
+pub const LOST_RESPONSE_VARIABLE: &str = "RAFTPOOL_TEST_LOST_RESPONSE";
 /// Says which promise is broken.
 const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
@@ -37,10 +41,18 @@ pub fn read() -> anyhow::Result<Interference> {
     let sabotage = variable(SABOTAGE_VARIABLE)?.map(|value| value.parse());
     let sabotage = sabotage.transpose().context(SABOTAGE_VARIABLE)?;
     let (crash, crash_file) = (variable(CRASH_VARIABLE)?, variable(CRASH_FILE_VARIABLE)?);
+    let loses_response = variable(LOST_RESPONSE_VARIABLE)?.is_some();
+    let wrap = move |cluster: Arc<dyn Cluster>| -> Arc<dyn Cluster> {
+        let cluster = wrap_as(cluster, sabotage);
+        match loses_response {
+            true => Arc::new(LostResponse::new(cluster)),
+            false => cluster,
+        }
+    };
     Ok(Interference {
         fault: fault_of(variable(FAULT_FILE_VARIABLE)?, sabotage)?,
         step_hook: crash_hook(crash.as_deref(), crash_file.as_deref())?,
-        wrap_cluster: Some(Arc::new(move |cluster| wrap_as(cluster, sabotage))),
+        wrap_cluster: Some(Arc::new(wrap)),
         hides_peer_wallets: sabotage == Some(Sabotage::NoPayoutFailover),
     })
 }

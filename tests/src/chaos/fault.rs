@@ -84,6 +84,25 @@ pub enum PartialFault {
     OneWay(Who, Who),
 }
 
+/// A fault that is staged around one share, so that it cannot miss it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ShareFault {
+    /// The share's node is isolated before it receives the share, and killed after its response.
+    Isolation,
+    /// The share's batch is committed, but its node is told that the outcome is unknown.
+    LostResponse,
+}
+
+impl ShareFault {
+    /// The worker that submits the share.
+    pub fn worker(self) -> &'static str {
+        match self {
+            Self::Isolation => "isolated",
+            Self::LostResponse => "lost-response",
+        }
+    }
+}
+
 impl Fault {
     /// Whether it strikes the links and not the nodes.
     pub fn is_of_links(&self) -> bool {

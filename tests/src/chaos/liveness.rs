@@ -1,4 +1,4 @@
-//! Promise P10 with a fault still in place: shares are accepted, and due payouts are confirmed, in time.
+//! Promise P10 with a fault still in place: shares are accepted, and due payouts are confirmed.
 
 use std::time::{Duration, Instant};
 
@@ -6,30 +6,51 @@ use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
 use serde_json::Value;
 
-use super::{Load, PROGRESS_SHARES, Run};
+use super::{Load, Nemesis, PROGRESS_SHARES, PartialFault, Run};
 use crate::story::atomic;
 use crate::wait;
 
-/// The longest time until shares are accepted, and from a payout being due until it is confirmed.
-const LIVENESS_LIMIT: Duration = Duration::from_secs(60);
 /// The ledger's time may be ahead by no more than a clock that nodes tolerate.
 const AHEAD_MAX_MS: u64 = 60_000;
 
 impl Run {
-    pub(super) async fn check_liveness(&self, load: &Load) -> Result<()> {
-        let limit = LIVENESS_LIMIT.min(self.options.patience);
-        let has_shares = load.progresses(PROGRESS_SHARES, limit).await;
-        ensure!(has_shares, "liveness: no shares within {limit:?}");
+    /// Checks liveness under each fault in turn, and returns the longest confirmation time of each.
+    pub(super) async fn impose_each(
+        &self,
+        nemesis: &Nemesis,
+        faults: &[PartialFault],
+        load: &Load,
+    ) -> Vec<(PartialFault, Duration)> {
+        let mut confirmations = Vec::new();
+        for fault in faults {
+            // Only then is the fault the only one.
+            self.record(self.pool.wait_healthy(self.options.patience).await);
+            let check = async {
+                confirmations.push((*fault, self.check_liveness(load).await?));
+                Ok(())
+            };
+            let checked = nemesis.impose(*fault, check).await;
+            self.record(checked.with_context(|| format!("{fault:?}")));
+        }
+        confirmations
+    }
+
+    async fn check_liveness(&self, load: &Load) -> Result<Duration> {
+        let (patience, timeout) = (self.options.patience, self.options.confirmation_timeout);
+        let has_shares = load.progresses(PROGRESS_SHARES, patience).await;
+        ensure!(has_shares, "liveness: no shares within {patience:?}");
+        let mut longest = Duration::ZERO;
         // The first may have been signed before the fault.
         for _ in 0..2 {
             let paid = self.wait_until_due().await?;
             let due_at = Instant::now();
-            wait::until("a due payout is confirmed", limit, || async {
+            wait::until("a due payout is confirmed", timeout, || async {
                 let paid_now = amount(&self.newest_state().await?, "paid_atomic")?;
                 Ok((paid_now > paid).then_some(()))
             })
             .await
             .context("liveness")?;
+            longest = longest.max(due_at.elapsed());
             let ms = due_at.elapsed().as_millis();
             self.timeline
                 .note(format_args!("a due payout was confirmed in {ms} ms"));
@@ -40,10 +61,10 @@ impl Run {
             time_ms < now_ms() + AHEAD_MAX_MS,
             "a wrong clock has entered the ledger"
         );
-        Ok(())
+        Ok(longest)
     }
 
-    /// Blocks are found by chance, so this is not part of the limit. Returns what was paid until then.
+    /// Blocks are found by chance, so this is not part of the measured time. Returns what was paid until then.
     async fn wait_until_due(&self) -> Result<u128> {
         let threshold = self.options.cluster.pool.payout_threshold_atomic;
         wait::until("a payout is due", self.options.patience, || async {

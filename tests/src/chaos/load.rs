@@ -79,8 +79,18 @@ pub struct Load {
 impl Load {
     /// Starts miners on all nodes of a pool.
     pub fn start(pool: &Arc<ClusterPool>, options: &LoadOptions, seed: u64) -> Self {
+        Self::start_with(pool, options, seed, Tallies::default())
+    }
+
+    /// Like [`Self::start`], but adds to the tallies of earlier shares.
+    pub(super) fn start_with(
+        pool: &Arc<ClusterPool>,
+        options: &LoadOptions,
+        seed: u64,
+        tallies: Tallies,
+    ) -> Self {
         let (stop, stopped) = watch::channel(false);
-        let (tallies, places) = (Tallies::default(), Places::default());
+        let places = Places::default();
         let mut miners = JoinSet::new();
         for number in 0..options.miners {
             let site = Site {

@@ -4,6 +4,7 @@ mod links;
 mod members;
 mod nodes;
 mod partial;
+mod shares;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -9,7 +9,7 @@ use raftpool_devnet::Endpoint;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::fault::{Fault, PartialFault, Who};
+use super::fault::{Fault, PartialFault, ShareFault, Who};
 use crate::proxy::{Passage, Way};
 
 /// Faults of the links in a random schedule.
@@ -33,6 +33,8 @@ pub struct Step {
 /// All faults of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Schedule {
+    /// Before the load starts, one after the other.
+    pub shares: Vec<ShareFault>,
     /// On the links, one after the other.
     pub links: Vec<Step>,
     /// To nodes and disks, one after the other.
@@ -46,6 +48,7 @@ impl Schedule {
     pub fn random(seed: u64) -> Self {
         let mut random = StdRng::seed_from_u64(seed);
         Self {
+            shares: Vec::new(),
             links: (0..LINK_STEPS).map(|_| link_step(&mut random)).collect(),
             nodes: (0..NODE_STEPS).map(|_| node_step(&mut random)).collect(),
             partial: vec![partial_fault(&mut random)],

@@ -3,30 +3,44 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
-use raftpool_tests::chaos::{Fault, Report, RunOptions, Schedule, Step, Who, run};
+use anyhow::{Result, ensure};
+use raftpool_tests::chaos::{Fault, RunOptions, Schedule, ShareFault, Step, Who, run};
 
-/// Runs that one wrong has at most until it must have shown itself; usually the first one does.
-const ROUNDS_MAX: u64 = 3;
-
-/// A cluster that does wrong may be beyond help.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Nodes that have lost all their data never recover, so the run need not wait long for that.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 const LEADER_DIES: Fault = Fault::Kill(Who::Leader);
 
-/// Carries out faults with a program that does `sabotage`, until a violation says `wrong`.
-async fn is_seen(sabotage: &'static str, wrong: &str, faults: &[(Fault, u64)]) -> Result<()> {
-    for seed in 1..=ROUNDS_MAX {
-        let mut options = RunOptions::with_volume(seed);
-        options.cluster.sabotage = Some(sabotage);
-        options.keeps_files = false;
-        options.patience = PATIENCE;
-        let report = run(options, &schedule(faults), false).await?;
-        println!("{}", report.in_short());
-        if shows(&report, wrong) {
-            return Ok(());
-        }
-    }
-    bail!("{ROUNDS_MAX} runs with {sabotage} did not show that {wrong}")
+fn sabotaged(sabotage: &'static str) -> RunOptions {
+    let mut options = RunOptions::with_volume(1);
+    options.cluster.sabotage = Some(sabotage);
+    options.keeps_files = false;
+    options
+}
+
+/// Runs once, and expects a violation that contains `expected`.
+async fn is_detected(options: RunOptions, schedule: &Schedule, expected: &str) -> Result<()> {
+    let report = run(options, schedule, false).await?;
+    println!("{}", report.in_short());
+    let violations = report.violations.join("\n");
+    ensure!(
+        violations.contains(expected),
+        "no `{expected}` in: {violations}"
+    );
+    Ok(())
+}
+
+/// Expects that the audit reports the very share that `fault` is staged around.
+async fn is_detected_in_share(
+    sabotage: &'static str,
+    fault: ShareFault,
+    wrong: &str,
+) -> Result<()> {
+    let schedule = Schedule {
+        shares: vec![fault],
+        ..Schedule::default()
+    };
+    let expected = format!("{}: {wrong}", fault.worker());
+    is_detected(sabotaged(sabotage), &schedule, &expected).await
 }
 
 fn schedule(faults: &[(Fault, u64)]) -> Schedule {
@@ -41,31 +55,26 @@ fn schedule(faults: &[(Fault, u64)]) -> Schedule {
     }
 }
 
-fn shows(report: &Report, wrong: &str) -> bool {
-    let mut violations = report.violations.iter();
-    violations.any(|violation| violation.contains(wrong))
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn shares_that_are_accepted_before_they_are_committed_are_seen_to_be_lost() -> Result<()> {
-    let faults = [(LEADER_DIES, 2_000), (Fault::KillAll, 200)];
-    is_seen("acknowledge-before-commit", "shares were lost", &faults).await
+    let wrong = "accepted shares were lost";
+    is_detected_in_share("acknowledge-before-commit", ShareFault::Isolation, wrong).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn shares_that_are_never_synced_are_seen_to_be_lost_when_all_nodes_are_killed() -> Result<()>
 {
-    is_seen("no-fsync", "shares were lost", &[(Fault::KillAll, 200)]).await
+    let mut options = sabotaged("no-fsync");
+    options.patience = RECOVERY_TIMEOUT;
+    // The run waits for accepted shares before the kill, and none of them has reached a disk.
+    let schedule = schedule(&[(Fault::KillAll, 200)]);
+    is_detected(options, &schedule, "shares were lost").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn batches_without_a_filter_of_duplicates_are_seen_to_be_credited_twice() -> Result<()> {
-    let faults = [
-        (LEADER_DIES, 2_000),
-        (LEADER_DIES, 2_000),
-        (LEADER_DIES, 2_000),
-    ];
-    is_seen("no-duplicate-filter", "credited twice", &faults).await
+    let wrong = "shares were credited twice";
+    is_detected_in_share("no-duplicate-filter", ShareFault::LostResponse, wrong).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -75,12 +84,16 @@ async fn the_same_faults_are_seen_to_be_harmless_when_nothing_is_done_wrong() ->
         (LEADER_DIES, 2_000),
         (Fault::KillAll, 200),
     ];
-    let report = run(RunOptions::with_volume(1), &schedule(&faults), false).await?;
+    let schedule = Schedule {
+        shares: vec![ShareFault::Isolation, ShareFault::LostResponse],
+        ..schedule(&faults)
+    };
+    let report = run(RunOptions::with_volume(1), &schedule, false).await?;
     println!("{}", report.in_short());
     report.ensure_clean()?;
     ensure!(
         report.shares.unknown > 0,
-        "no share was under way when nodes died"
+        "the isolated node's share has no unknown outcome"
     );
     Ok(())
 }

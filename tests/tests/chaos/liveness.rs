@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 use raftpool_devnet::Endpoint::{Daemon, Wallet};
 use raftpool_tests::chaos::Who::{Follower, Leader};
 use raftpool_tests::chaos::{PartialFault, Report, RunOptions, Schedule, run};
@@ -62,18 +62,20 @@ async fn with_a_slow_or_full_disk_or_a_one_way_partition() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_check_fails_without_payout_failover() -> Result<()> {
-    // An election by chance can move the lead to a node with a wallet.
-    for seed in 1..=3 {
-        let mut options = RunOptions::with_payouts(seed);
-        options.cluster.sabotage = Some("no-payout-failover");
-        options.cluster.election_timeout_ms = 2_000;
-        options.keeps_files = false;
-        options.patience = Duration::from_secs(25);
-        let report = run_with(options, &[PartialFault::Dead(Leader, Wallet)]).await?;
-        let mut violations = report.violations.iter();
-        if violations.any(|violation| violation.contains("a due payout is confirmed")) {
-            return Ok(());
-        }
-    }
-    bail!("payouts were confirmed without the leader's wallet")
+    let mut options = RunOptions::with_payouts(1);
+    options.cluster.sabotage = Some("no-payout-failover");
+    // An election would move the leadership to a node with a wallet. This timeout, the largest that
+    // a node accepts, allows none before the leader has been silent for over two minutes.
+    options.cluster.election_timeout_ms = 60_000;
+    // A slower machine cannot confirm a payout that nobody can sign either.
+    options.confirmation_timeout = Duration::from_secs(25);
+    options.keeps_files = false;
+    let report = run_with(options, &[PartialFault::Dead(Leader, Wallet)]).await?;
+    let violations = report.violations;
+    ensure!(
+        matches!(&violations[..], [only] if only.contains("a due payout is confirmed")),
+        "{violations:?}"
+    );
+    ensure!(report.payouts > 0, "nothing is paid with the wallet either");
+    Ok(())
 }

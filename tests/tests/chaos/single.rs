@@ -32,8 +32,6 @@ async fn survives(seed: u64, faults: impl IntoIterator<Item = (Fault, u64)>) -> 
         report.payouts > 0,
         "no payout: the run shows nothing of them"
     );
-    let (reads, writes, _) = report.register;
-    ensure!(reads > 10 && writes > 10, "too few reads or writes");
     Ok(())
 }
 

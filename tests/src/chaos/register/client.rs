@@ -14,9 +14,11 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::{Action, History};
-use crate::cluster::ClusterPool;
+use crate::cluster::{ClusterPool, HEALING_DEADLINE};
+use crate::wait;
 
 /// Longest wait for one answer; a node waits less for a leader.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
@@ -24,8 +26,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 /// once, so that a read tells which write it saw.
 const FIRST_VALUE: u32 = 2;
 const LAST_VALUE: u32 = 255;
-/// An election can leave the outcome of the first write unknown.
-const FIRST_WRITE_ATTEMPTS: u32 = 5;
+/// Between writes that are not accepted; each of them uses up a value.
+const FIRST_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How much is asked.
 #[derive(Debug, Clone)]
@@ -97,6 +99,19 @@ impl Clients {
         })
     }
 
+    /// Waits until the history has more than `count` reads and more than `count` writes.
+    ///
+    /// # Errors
+    /// When the deadline passes.
+    pub async fn wait_for_operations(&self, count: usize) -> Result<()> {
+        wait::until("the register is in use", HEALING_DEADLINE, || async {
+            let (reads, writes, _) = self.history.counts();
+            ensure!(reads.min(writes) > count, "{reads} reads, {writes} writes");
+            Ok(Some(()))
+        })
+        .await
+    }
+
     /// Has the clients stop, and returns what they did, with the complaints of those who got an
     /// answer that must not come.
     pub async fn stop(mut self) -> (History, Vec<anyhow::Error>) {
@@ -160,7 +175,11 @@ impl Client {
         let (status, answer) = self.get(id, socket.clone()).await?;
         ensure!(status == StatusCode::OK, "settings: {status} {answer}");
         self.settings = answer["settings"].clone();
-        for _ in 0..FIRST_WRITE_ATTEMPTS {
+        // An election can reject a write or leave its outcome unknown.
+        let deadline = Instant::now() + HEALING_DEADLINE;
+        let mut ticks = tokio::time::interval(FIRST_WRITE_INTERVAL);
+        while Instant::now() < deadline {
+            ticks.tick().await;
             self.write(id, socket.clone()).await?;
             let (_, written, unknown) = self.history.counts();
             if written > unknown {
