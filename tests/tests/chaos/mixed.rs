@@ -25,11 +25,9 @@ async fn run_seed(seed: u64, nodes: u64) -> Result<()> {
     report.ensure_clean()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn faults_mixed_at_random_lose_and_double_nothing() -> Result<()> {
+async fn run_seeds(seeds: &[u64]) -> Result<()> {
     let mut failed = Vec::new();
-    let seeds = random::seeds(&USUAL_SEEDS);
-    for seed in &seeds {
+    for seed in seeds {
         // Every tenth is a cluster of five, so that a long run tries them as well.
         let nodes = if seed % 10 == 0 { 5 } else { 3 };
         if let Err(error) = run_seed(*seed, nodes).await {
@@ -44,6 +42,18 @@ async fn faults_mixed_at_random_lose_and_double_nothing() -> Result<()> {
     );
     println!("{} seeds passed", seeds.len());
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn faults_mixed_at_random_lose_and_double_nothing_with_the_first_seed() -> Result<()> {
+    let mut seeds = random::seeds(&USUAL_SEEDS);
+    seeds.truncate(1);
+    run_seeds(&seeds).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn faults_mixed_at_random_lose_and_double_nothing_with_further_seeds() -> Result<()> {
+    run_seeds(random::seeds(&USUAL_SEEDS).get(1..).unwrap_or_default()).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
