@@ -7,8 +7,10 @@ use raftpool::process::{DevnetAddresses, Process};
 use raftpool::system::now_ms;
 use serde_json::{Value, json};
 
+use crate::node::NodeProcess;
 use crate::processes::{DEADLINE, PoolOptions, executable, strings};
 use crate::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
+use crate::wait;
 
 /// A running simulated network.
 pub struct SimulatedNetwork {
@@ -110,6 +112,27 @@ impl SimulatedNetwork {
         } else {
             serde_json::from_str(&text)?
         })
+    }
+
+    /// Produces a block, and waits until each of these nodes that runs has a job on top of it. A chain
+    /// that grows only this way cannot leave a stalled node behind and make its shares stale.
+    ///
+    /// # Errors
+    /// When the network does not respond, or a node does not follow.
+    pub async fn produce_block_for(&self, nodes: &[&NodeProcess]) -> Result<()> {
+        self.control("produce_blocks", json!({"count": 1})).await?;
+        let height = self.state().await?["height"].as_u64();
+        for node in nodes {
+            wait::until("the node has the new job", DEADLINE, || async {
+                if !node.is_running().await {
+                    return Ok(Some(()));
+                }
+                let pool = node.api("/api/v1/pool").await?;
+                Ok((pool["node"]["template"]["height"].as_u64() > height).then_some(()))
+            })
+            .await?;
+        }
+        Ok(())
     }
 
     /// Everything the network knows: the oracle of the payout tests.

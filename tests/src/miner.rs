@@ -152,8 +152,8 @@ impl ScriptedMiner {
     /// # Errors
     /// When none comes in time, or the connection is gone.
     pub async fn read_one(&mut self, deadline: Duration) -> Result<Value> {
-        let message = self.read_within(deadline).await?;
-        message.context("no message in time")
+        let message = tokio::time::timeout(deadline, self.read()).await;
+        message.context("no message in time")?
     }
 
     /// As `read_one`, but `None` when no message comes in time.
@@ -161,15 +161,18 @@ impl ScriptedMiner {
     /// # Errors
     /// When the connection is gone.
     pub async fn read_within(&mut self, wait: Duration) -> Result<Option<Value>> {
-        let Ok(line) = tokio::time::timeout(wait, self.reader.next_line()).await else {
-            return Ok(None);
-        };
+        let message = tokio::time::timeout(wait, self.read()).await;
+        message.ok().transpose()
+    }
+
+    async fn read(&mut self) -> Result<Value> {
+        let line = self.reader.next_line().await;
         let line = line
             .context("read")?
             .context("the pool closed the connection")?;
         let message: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
         self.note(&message)?;
-        Ok(Some(message))
+        Ok(message)
     }
 
     /// Reads until every share has its answer.

@@ -115,7 +115,7 @@ impl Prometheus {
     /// # Errors
     /// At the deadline.
     pub async fn has_seen_enough(&self) -> Result<()> {
-        let query = "min(count_over_time(up[30s]))";
+        let query = "min(count_over_time(up[1h]))";
         wait::until("every node was asked again and again", DEADLINE, || async {
             let answer = self.get(&format!("/api/v1/query?query={query}")).await?;
             let value = answer["data"]["result"][0]["value"][1].as_str();

@@ -1,9 +1,8 @@
 //! Taking nodes out of service while miners work: who is sent where, who leads, and that no share
 //! that was answered "accepted" is lost.
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::chaos::{Habit, Load, LoadOptions};
@@ -14,6 +13,8 @@ use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::upgrade::{run_script, script, write_program};
 use raftpool_tests::wait;
 use serde_json::Value;
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::time::error::Elapsed;
 
 const READY: &str = "/readyz?for=stratum";
 
@@ -104,6 +105,33 @@ impl Scene {
         Ok(())
     }
 
+    /// Starts a drain that outlasts the test, and returns its output up to the first disconnection.
+    async fn start_long_drain(&self, id: u64) -> Result<String> {
+        self.add_idle_miners(id).await?;
+        let mut command = tokio::process::Command::new(executable()?)
+            .args(["node", "drain"])
+            .arg(self.member(id)?.process.config_file())
+            .args(["--over", "3600s"])
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()?;
+        let mut reader = BufReader::new(command.stdout.take().context("no output")?);
+        let mut output = String::new();
+        while !output.contains("is disconnecting its miners") {
+            let read = tokio::time::timeout(DEADLINE, reader.read_line(&mut output)).await;
+            ensure!(matches!(read, Ok(Ok(1..))), "{read:?} after: {output}");
+        }
+        Ok(output)
+    }
+
+    async fn has_handed_over(&self, id: u64) -> Result<()> {
+        wait::until("another node leads", DEADLINE, || async {
+            let leader = self.pool.leader_now().await;
+            Ok(leader.filter(|leader| *leader != id).map(drop))
+        })
+        .await
+    }
+
     /// What everybody is told of how far a node is.
     async fn phase_of(&self, id: u64, asked: u64) -> Result<Value> {
         let nodes = self.member(asked)?.process.api("/api/v1/nodes").await?;
@@ -136,27 +164,21 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     let address = process.stratum();
     scene.is_ready(drained, 200).await?;
     scene.responds(drained, "/readyz?for=leader", 200).await?;
-    scene.add_idle_miners(drained).await?;
 
-    let draining = scene.member(drained)?;
-    let told = tokio::task::spawn_blocking(move || {
-        draining.process.tell(&["node", "drain"], &["--over", "5s"])
-    });
+    holds(&scene.start_long_drain(drained).await?, "reports not ready")?;
     scene.is_draining(drained).await?;
-    let connections = scene.connections(drained).await?;
-    println!("not ready, with {connections} connections");
     let refusal = scene.member(other)?;
     let refusal = refusal.process.refusal(&["node", "drain"], &[])?;
     holds(&refusal, &format!("node {drained} is being drained"))?;
-    let told = told.await??;
-    println!("{told}");
-    holds(&told, "reports not ready")?;
-    holds(&told, "is disconnecting its miners")?;
-    holds(&told, "is drained")?;
+    scene.has_handed_over(drained).await?;
+    ensure!(scene.connections(drained).await? > 0, "all left at once");
 
+    // The period of a running drain cannot be shortened.
+    process.tell(&["node", "undrain"], &[])?;
+    let output = process.tell(&["node", "drain"], &["--over", "1s"])?;
+    holds(&output, "is drained")?;
     ensure!(scene.connections(drained).await? == 0);
-    let leader = scene.pool.leader().await?;
-    ensure!(leader != drained, "node {leader} leads still");
+    scene.has_handed_over(drained).await?;
     ensure!(process.probe("/readyz?for=leader").await? == 503);
     ensure!(process.probe("/readyz?for=api").await? == 200);
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
@@ -169,20 +191,18 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
     })
     .await?;
     let newcomer = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
-    let newcomer = tokio::time::timeout(Duration::from_secs(20), newcomer).await?;
-    let refused = newcomer.err().map(|error| format!("{error:#}"));
-    ensure!(refused.is_some(), "a drained node takes miners");
+    let error = newcomer
+        .await
+        .err()
+        .context("a drained node takes miners")?;
+    ensure!(!error.is::<Elapsed>(), "a drained node lets miners wait");
 
     // The lead that is forced upon it does not stay.
     scene
         .pool
         .insist(&["transfer"], &[&drained.to_string()])
         .await?;
-    wait::until("it hands over again", DEADLINE, || async {
-        let leader = scene.pool.leader_now().await;
-        Ok(leader.filter(|leader| *leader != drained))
-    })
-    .await?;
+    scene.has_handed_over(drained).await?;
 
     process.tell(&["node", "undrain"], &[])?;
     scene.is_ready(drained, 200).await?;
@@ -193,23 +213,17 @@ async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> Result<()> {
-    let scene = Scene::start_with(PoolOptions {
-        // The node can be seen to be not ready only until it exits.
-        stop_wait_ms: 3_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let scene = Scene::start().await?;
     let stopped = scene.pool.leader().await?;
     let other = stopped % 3 + 1;
     let process = &scene.member(stopped)?.process;
     process.terminate().await?;
-    scene.is_draining(stopped).await?;
     let code = process.exit_code().await?;
     ensure!(code == Some(0), "exit code {code:?}: {}", process.log());
-    for phase in ["waiting", "leaving", "drained"] {
-        let line = format!("phase=\"{phase}\"");
-        holds(&process.log(), &line)?;
-    }
+    let log = process.log();
+    let phases = ["waiting", "leaving", "drained"];
+    let positions = phases.map(|phase| log.find(&format!("phase=\"{phase}\"")));
+    ensure!(positions[0].is_some() && positions.is_sorted(), "{log}");
     ensure!(scene.pool.leader().await? != stopped);
     let obstacle = scene
         .member(other)?
@@ -221,14 +235,12 @@ async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_signal_stops_a_node_at_once() -> Result<()> {
-    let scene = Scene::start().await?;
+    let scene = Scene::start_with(PoolOptions {
+        stop_wait_ms: 600_000,
+        ..PoolOptions::default()
+    })
+    .await?;
     let process = &scene.member(1)?.process;
-    let file = std::fs::read_to_string(process.config_file())?;
-    let patient = file.replace("stop_wait_ms = 500", "stop_wait_ms = 600000");
-    ensure!(process.stop().await);
-    std::fs::write(process.config_file(), patient)?;
-    process.start(&[]).await?;
-    scene.pool.wait_healthy(HEALING_DEADLINE).await?;
     scene.is_ready(1, 200).await?;
     process.terminate().await?;
     scene.is_draining(1).await?;

@@ -9,9 +9,11 @@
 #[allow(dead_code)] // One server is asked more than a cluster.
 mod miners;
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
@@ -26,13 +28,10 @@ use tokio::sync::watch;
 
 /// Difficulty of a worker nothing is known of.
 const START: u64 = 1_000;
-/// Shares in which a worker that sends them as fast as it can must have become harder.
-const SHARES_MAX: u64 = 2_000;
 /// Shares after the fail-over.
 const SHARES_AFTER: u64 = 20;
-/// New jobs, and with them new difficulties, come this often. A job is stale three blocks after it was
-/// replaced, which must take longer than a process can stall.
-const BLOCK_EVERY_MS: u64 = 700;
+/// New jobs, and with them new difficulties, come at most this often.
+const BLOCK_INTERVAL: Duration = Duration::from_millis(700);
 
 /// A way to mine.
 #[derive(Debug, Clone, Copy)]
@@ -162,12 +161,9 @@ async fn mine(
             Ok(false)
         }
     };
+    let deadline = Instant::now() + DEADLINE;
     while miner.difficulty() < 2 * first && !way.is_fixed() {
-        ensure!(
-            count.accepted < SHARES_MAX,
-            "{}: still {first}",
-            way.worker()
-        );
+        ensure!(Instant::now() < deadline, "the difficulty is still {first}");
         ensure!(share(miner.share().await, &mut count)?, "the leader closed");
     }
     let reached = miner.difficulty();
@@ -296,10 +292,34 @@ async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
         ..ClusterOptions::default()
     })
     .await?;
-    let moving = json!({"every_ms": BLOCK_EVERY_MS});
-    pool.network.control("auto_mine", moving).await?;
-    let leader = pool.leader().await?;
+    let counts = tokio::select! {
+        counts = mine_across_failover(&pool, &ways) => counts?,
+        Err(error) = grow_chain(&pool) => return Err(error),
+    };
+    audit(&pool, counts).await?;
+    for member in pool.running().await {
+        ensure!(
+            member.process.stop().await,
+            "node {} did not stop cleanly",
+            member.id
+        );
+        member.process.verify_books()?;
+    }
+    Ok(())
+}
 
+/// Runs in the miners' process and waits for the nodes, so that no stall makes a share stale.
+async fn grow_chain(pool: &ClusterPool) -> Result<Infallible> {
+    let members = pool.members();
+    let nodes: Vec<_> = members.iter().map(|member| &member.process).collect();
+    loop {
+        pool.network.produce_block_for(&nodes).await?;
+        tokio::time::sleep(BLOCK_INTERVAL).await;
+    }
+}
+
+async fn mine_across_failover(pool: &Arc<ClusterPool>, ways: &[Way]) -> Result<Vec<(Way, Count)>> {
+    let leader = pool.leader().await?;
     let (killed, is_killed) = watch::channel(false);
     let (is_ready, mut ready) = tokio::sync::mpsc::channel(ways.len());
     let tasks: Vec<_> = ways
@@ -327,19 +347,5 @@ async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
     let done = try_join_all(tasks)
         .await
         .context("a miner could not read the pool")?;
-
-    let mut counts = Vec::new();
-    for done in done {
-        counts.push(done?);
-    }
-    audit(&pool, counts).await?;
-    for member in pool.running().await {
-        ensure!(
-            member.process.stop().await,
-            "node {} did not stop cleanly",
-            member.id
-        );
-        member.process.verify_books()?;
-    }
-    Ok(())
+    done.into_iter().collect()
 }

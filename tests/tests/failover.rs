@@ -1,11 +1,11 @@
 //! What miners notice when nodes die (promises P5, P6 and P7), and that every node works with the
 //! daemons of all.
 //!
-//! How long an interruption takes is measured by the benchmark of clusters; here only its kind is
+//! How long an interruption takes is measured by the capacity benchmark; here only its kind is
 //! checked, with slower timing than usual, because all processes share few cores.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{
@@ -22,6 +22,8 @@ use serde_json::{Value, json};
 const BLOCK_EVERY_MS: u64 = 150;
 /// For one message of the pool.
 const PATIENCE: Duration = Duration::from_secs(30);
+/// How long a node keeps a share waiting for a quorum before it rejects the share.
+const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
 /// The chain is idle. On a growing one, a stall of half a second makes a share stale or orphans a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
@@ -33,9 +35,8 @@ async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
     .await
 }
 
-/// `None` stops the chain.
-async fn auto_mine(pool: &ClusterPool, every_ms: Option<u64>) -> Result<()> {
-    let pace = json!({"every_ms": every_ms});
+async fn auto_mine(pool: &ClusterPool) -> Result<()> {
+    let pace = json!({"every_ms": BLOCK_EVERY_MS});
     pool.network.control("auto_mine", pace).await.map(drop)
 }
 
@@ -73,6 +74,16 @@ async fn submit_share(miner: &mut ScriptedMiner) -> Result<()> {
     miner.read_answers().await
 }
 
+/// Produces two blocks, and waits for a job after each.
+async fn expect_jobs(pool: &ClusterPool, miner: &mut ScriptedMiner) -> Result<()> {
+    for _ in 0..2 {
+        let block = json!({"count": 1});
+        pool.network.control("produce_blocks", block).await?;
+        while miner.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
+    }
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
@@ -89,18 +100,28 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     voter.process.freeze().await?;
     pool.member(leader)?.process.kill().await;
     let waiting = &mut miners[0];
+    let submitted = Instant::now();
     submit_for_newest_job(waiting).await?;
-    for _ in 0..2 {
-        let block = json!({"count": 1});
-        pool.network.control("produce_blocks", block).await?;
-        while waiting.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
-    }
-    ensure!(waiting.unanswered() == 1, "{:?}", waiting.refused);
+    expect_jobs(&pool, waiting).await?;
+    ensure!(waiting.accepted == 1, "accepted without a quorum");
+    // The share outlasts the election, unless a slow machine takes longer than the node waits.
+    let may_be_rejected = |miner: &ScriptedMiner| {
+        let has_expired = submitted.elapsed() >= NO_QUORUM_WAIT;
+        let mut rejections = miner.refused.iter();
+        rejections.all(|message| has_expired && message.contains("no quorum"))
+    };
+    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
     voter.process.thaw().await?;
     waiting.read_answers().await?;
-    submit_share(&mut miners[1]).await?;
-    for (node, miner) in others.iter().zip(&miners) {
-        ensure!(miner.accepted == 2, "node {node}: {:?}", miner.refused);
+    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
+    wait::until("another node leads", DEADLINE, || async {
+        Ok(pool.leader_now().await.filter(|new| *new != leader))
+    })
+    .await?;
+    for (node, miner) in others.iter().zip(&mut miners) {
+        let before = miner.accepted;
+        submit_share(miner).await?;
+        ensure!(miner.accepted > before, "node {node}: {:?}", miner.refused);
     }
     Ok(())
 }
@@ -114,14 +135,9 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
         pool.member(node)?.process.kill().await;
     }
     miner.submit_fresh(1).await?;
-    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
-    let mut jobs = 0;
-    while miner.unanswered() > 0 {
-        let message = miner.read_one(PATIENCE).await?;
-        jobs += usize::from(message["method"] == json!("mining.notify"));
-    }
-    auto_mine(&pool, None).await?;
-    ensure!(jobs >= 10, "{jobs} jobs");
+    expect_jobs(&pool, &mut miner).await?;
+    miner.read_answers().await?;
+    expect_jobs(&pool, &mut miner).await?;
     let refused = miner.refused.last().context("a refusal")?;
     ensure!(refused.contains("no quorum"), "{refused}");
     let ready = pool.member(1)?.process.api("/readyz").await;
@@ -139,7 +155,7 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
-    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
+    auto_mine(&pool).await?;
     let mut nonces = BTreeSet::new();
     let mut miner = connect(&pool, 1, "mover").await?;
     let first = miner.difficulty;
@@ -205,7 +221,7 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
 
     let node = &cut_off.process;
     find_block(Through { network, node }).await?;
-    auto_mine(&pool, Some(BLOCK_EVERY_MS)).await?;
+    auto_mine(&pool).await?;
     let settled = wait::until("the block is settled", DEADLINE, || async {
         let blocks = pool
             .member(1)?

@@ -2,8 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -168,28 +167,27 @@ async fn a_killed_hasher_fails_its_pending_requests_and_returns_with_its_seeds()
     let registry = Registry::new();
     let pool = Arc::new(start(child()?, DEADLINE, &registry)?);
     pool.prepare([2; 32]);
-    wait_for(&pool, |status| status.ready_seeds.len() == 2).await?;
-    let has_hashed = Arc::new(AtomicBool::new(false));
+    let status = wait_for(&pool, |status| status.ready_seeds.len() == 2).await?;
+    // A stopped hasher keeps the request pending until the kill.
+    signal(&status, Signal::STOP)?;
+    wait_for_stop(&status).await?;
+    let (sender, thread) = mpsc::channel();
     let caller = std::thread::spawn({
-        let (pool, has_hashed) = (Arc::clone(&pool), Arc::clone(&has_hashed));
+        let pool = Arc::clone(&pool);
         move || {
-            loop {
-                match hash(&pool, &seed(), 0) {
-                    Ok(_) => has_hashed.store(true, Ordering::SeqCst),
-                    Err(error) => return error,
-                }
-            }
+            let _ = sender.send(std::fs::read_link("/proc/thread-self"));
+            hash(&pool, &seed(), 0)
         }
     });
-    // A kill between two requests fails neither, so it is repeated until it interrupts one.
-    wait::until("a request is interrupted", DEADLINE, || async {
-        if has_hashed.swap(false, Ordering::SeqCst) {
-            signal(&pool.status(), Signal::KILL)?;
-        }
-        Ok(caller.is_finished().then_some(()))
+    let stat = Path::new("/proc").join(thread.recv()??).join("stat");
+    wait::until("the caller waits for the response", DEADLINE, || async {
+        Ok(std::fs::read_to_string(&stat)?
+            .contains(") S ")
+            .then_some(()))
     })
     .await?;
-    assert_eq!(caller.join().ok(), Some(HashError::ChildFailed));
+    signal(&status, Signal::KILL)?;
+    assert_eq!(caller.join().ok(), Some(Err(HashError::ChildFailed)));
 
     check_share(&pool, 0)?;
     let status = wait_for(&pool, |status| status.ready_seeds == [seed(), [2; 32]]).await?;

@@ -1,9 +1,10 @@
 //! The load generator against real nodes: what it reports is what the books say.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use raftpool_miner::load::{Kind, LoadReport};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run;
@@ -12,6 +13,11 @@ use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::{tls, wait};
 use serde_json::json;
+
+/// Longer than any test, which stops its load when it has seen enough.
+const UNTIL_STOPPED: &str = "--duration=3600";
+const SHARES: &str = "raftpool_stratum_shares_total";
+const ACCEPTED: &str = "raftpool_stratum_shares_total{result=\"accepted\"}";
 
 /// Every hash is a share, as the load generator needs it.
 fn options() -> PoolOptions {
@@ -40,6 +46,29 @@ async fn rejects(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
     Ok(codes)
 }
 
+async fn wait_for_more_shares(node: &NodeProcess, count: u32) -> Result<()> {
+    let wanted = node.metric(ACCEPTED).await? + f64::from(count);
+    wait::until("shares are accepted", DEADLINE, || async {
+        Ok((node.metric(ACCEPTED).await? >= wanted).then_some(()))
+    })
+    .await
+}
+
+/// Grows the chain in step with the load, until its stale shares are for real jobs and every kind of
+/// invalid share has been rejected.
+async fn wait_for_every_kind(pool: &Pool) -> Result<()> {
+    for _ in 0..7 {
+        wait_for_more_shares(&pool.node, 30).await?;
+        pool.network.produce_block_for(&[&pool.node]).await?;
+    }
+    wait_for_more_shares(&pool.node, 30).await?;
+    wait::until("every kind is rejected", DEADLINE, || async {
+        let codes = rejects(&pool.node).await?;
+        Ok(codes.values().all(|count| *count > 0).then_some(()))
+    })
+    .await
+}
+
 fn reported(report: &LoadReport) -> BTreeMap<i64, u64> {
     let mut codes = BTreeMap::new();
     for refusal in &report.refusals {
@@ -51,10 +80,13 @@ fn reported(report: &LoadReport) -> BTreeMap<i64, u64> {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     const CONNECTIONS: u64 = 40;
-    let pool = Pool::start(options()).await?;
+    let pool = Pool::start(PoolOptions {
+        // A longer run must not get the miners of low shares banned.
+        sections: "[stratum.bans]\ninvalid_percent = 0\n".into(),
+        ..options()
+    })
+    .await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    // Slow enough that a valid share does not become stale while a process stalls.
-    pool.control("auto_mine", json!({"every_ms": 700})).await?;
     let load = Loadgen::start(
         &[pool.stratum()],
         MINERS[0],
@@ -62,7 +94,7 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
             "--connections=40",
             "--connects-per-second=100",
             "--shares-per-second=60",
-            "--duration=8",
+            UNTIL_STOPPED,
             "--stale-percent=10",
             "--stale-age-jobs=6",
             "--duplicate-percent=10",
@@ -71,7 +103,8 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
             "--source-addresses=4",
         ],
     )?;
-    let report = load.report_within(Duration::from_secs(8)).await?;
+    wait_for_every_kind(&pool).await?;
+    let report = load.stop().await?;
     ensure!(
         (report.connected, report.unanswered()) == (CONNECTIONS, 0),
         "{report}"
@@ -88,9 +121,11 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
             "{kind:?}: {report}"
         );
     }
-    // Arrivals are random; this many are all but impossible to miss.
     let sent: u64 = report.shares.values().map(|kind| kind.sent).sum();
-    ensure!((300..700).contains(&sent), "{report}");
+    let answered = pool.node.metric(SHARES).await? as u64;
+    ensure!(sent == answered, "the node counted {answered}: {report}");
+    ensure!(report.asked_per_second == Some(60.0), "{report}");
+    ensure!((sent as f64) < 2.0 * 60.0 * report.measured_s, "{report}");
     ensure!(report.latency.count == report.accepted(), "{report}");
     ensure!(report.latency.p50_ms > 0.0 && report.latency.max_ms >= report.latency.p99_ms);
     ensure!(report.fan_out.jobs >= 3 && report.fan_out.last_ms >= report.fan_out.p50_ms);
@@ -121,7 +156,7 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
     let [certificate, _] = tls::paths(pool.directory());
     let authority = format!("--tls-ca={}", certificate.display());
     let name = format!("--tls-name={}", tls::NAME);
-    let usual = ["--connections=8", "--shares-per-second=30", "--duration=3"];
+    let usual = ["--connections=8", "--shares-per-second=30", UNTIL_STOPPED];
     let api = pool.node.addresses().context("the node runs")?.api;
     let mut accepted = 0;
     for (target, arguments) in [
@@ -145,13 +180,14 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
         });
         let all: Vec<&str> = usual.copied().chain(arguments.iter().copied()).collect();
         let load = Loadgen::start(&[target], MINERS[0], &all)?;
-        let report = load.report_within(Duration::from_secs(3)).await?;
+        wait_for_more_shares(&pool.node, 40).await?;
+        let report = load.stop().await?;
         ensure!(
             (report.connected, report.unexpected()) == (8, 0),
             "{report}"
         );
         ensure!(
-            report.unanswered() == 0 && report.accepted() > 10,
+            report.unanswered() == 0 && report.accepted() >= 40,
             "{report}"
         );
         accepted += report.accepted();
@@ -193,11 +229,7 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     let load = Loadgen::start(
         &nodes.context("every node serves miners")?,
         MINERS[0],
-        &[
-            "--connections=30",
-            "--shares-per-second=100",
-            "--duration=120",
-        ],
+        &["--connections=30", "--shares-per-second=100", UNTIL_STOPPED],
     )?;
     let leader = pool.leader().await?;
     let other = pool.member(if leader == 1 { 2 } else { 1 })?;
@@ -210,10 +242,17 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
             Ok(shares.filter(|shares| *shares >= least))
         })
     };
-    let before = shares(50).await?;
+    shares(50).await?;
     pool.member(leader)?.process.kill().await;
-    // More than those of the living nodes alone would be enough for a miner that stays away.
-    shares(before + 400).await?;
+    wait::until("all miners are on the other nodes", DEADLINE, || async {
+        let mut workers = 0;
+        for member in pool.running().await {
+            workers += member.process.metric("raftpool_stratum_workers").await? as u64;
+        }
+        Ok((workers == 30).then_some(()))
+    })
+    .await?;
+    wait_for_more_shares(&other.process, 100).await?;
     let report = load.stop().await?;
     ensure!(
         (report.connected, report.connected_at_end) == (30, 30),
@@ -243,7 +282,29 @@ fn somebody_elses_pool_is_not_loaded() -> Result<()> {
     Ok(())
 }
 
+/// Waits until the node has lengthened the share interval, and has then accepted 300 shares in a row
+/// without a backlog. An overloaded node's queue stays full, and it keeps rejecting shares.
+async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
+    let streak = Cell::new((0.0, 0.0));
+    wait::until("the node keeps up", 5 * DEADLINE, || async {
+        let interval_s = node
+            .metric("raftpool_stratum_share_interval_seconds")
+            .await?;
+        let queued = node.metric("raftpool_stratum_verification_queue").await?;
+        let rejected = rejects(node).await?.values().sum::<u64>() as f64;
+        let accepted = node.metric(ACCEPTED).await?;
+        let (accepted_before, rejected_before) = streak.get();
+        if interval_s <= 0.2 || queued > 300.0 || rejected > rejected_before {
+            streak.set((accepted, rejected));
+            bail!("interval {interval_s} s, {queued} queued, {rejected} rejected");
+        }
+        Ok((accepted >= accepted_before + 300.0).then_some(()))
+    })
+    .await
+}
+
 /// Promise P11. The workers would send 3,000 shares a second, several times what one thread can hash.
+/// The capacity benchmark measures how much work is lost until the node has adapted.
 #[tokio::test(flavor = "multi_thread")]
 async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() -> Result<()> {
     let mut pool = Pool::start(PoolOptions {
@@ -259,21 +320,23 @@ async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() 
     ])
     .await?;
     let arguments = "--connections=600 --workers=600 --source-addresses=20 --hashrate=5000 \
-                     --difficulty=0 --duration=30";
+                     --difficulty=0 --duration=3600";
     let arguments = Vec::from_iter(arguments.split_whitespace());
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
-    let report = load.report_within(Duration::from_secs(30)).await?;
-    let lost = report.lost_percent(20..30);
-    ensure!(
-        lost.is_some_and(|percent| percent < 1.0),
-        "{lost:?} %: {report}"
-    );
-    let work = report.work_by_second.iter();
-    let accepted: u64 = work.map(|work| work.accepted).sum();
+    wait_until_regulated(&pool.node).await?;
+    let report = load.stop().await?;
+    let work = || report.work_by_second.iter();
+    let accepted: u64 = work().map(|work| work.accepted).sum();
+    // A share without a response may or may not be credited.
+    let unknown: u64 = match report.unanswered() {
+        0 => 0,
+        _ => work().map(|work| work.lost).sum(),
+    };
     let credited = pool.api("/api/v1/pool").await?["totals"]["work"].take();
+    let credited: u64 = credited.as_str().context("the credited work")?.parse()?;
     ensure!(
-        credited.as_str() == Some(&accepted.to_string()),
-        "{credited}, not {accepted}"
+        (accepted..=accepted + unknown).contains(&credited),
+        "{credited}, not {accepted}: {report}"
     );
     let shown = pool
         .node

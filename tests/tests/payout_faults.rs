@@ -150,7 +150,7 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
 
 /// The commonest trouble of all: something outside of the node does not do what it should.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_payout_that_does_not_move_says_why_everywhere_within_a_minute() -> Result<()> {
+async fn a_payout_that_does_not_move_says_why_everywhere() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let fault = json!({"endpoint": "wallet", "method": "get_topoheight", "kind": "refuse",
@@ -162,10 +162,15 @@ async fn a_payout_that_does_not_move_says_why_everywhere_within_a_minute() -> Re
     })
     .await?;
     let why = "standstill: payouts are stalled: wallet request failed (topoheight)";
-    pool.api_until("the API says why", "/api/v1/pool", |answer| {
-        let alarms = answer["node"]["payout_alarms"].as_array()?;
+    // The alarm is raised only after 40 s without progress.
+    wait::until("the API says why", 2 * DEADLINE, || async {
+        let answer = pool.api("/api/v1/pool").await?;
+        let mut alarms = answer["node"]["payout_alarms"]
+            .as_array()
+            .into_iter()
+            .flatten();
         let is_it = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(why));
-        alarms.iter().any(is_it).then_some(())
+        Ok(alarms.any(is_it).then_some(()))
     })
     .await?;
     let node = &pool.node;

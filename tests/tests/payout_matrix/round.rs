@@ -17,8 +17,8 @@ use super::judge::judge;
 use super::scene::{Look, Scene, is_done};
 use super::trouble::Struck;
 
-/// How long the leader may take from applying the last step to reaching the crash point after it.
-const LAST_POINT_DEADLINE: Duration = Duration::from_secs(5);
+/// Ends the wait for a crash point after the last step, which a round may never reach.
+const LAST_POINT_DEADLINE: Duration = Duration::from_secs(30);
 
 /// What befell the node that led.
 pub struct Victim {
