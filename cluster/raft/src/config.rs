@@ -258,6 +258,9 @@ mod tests {
             let openraft = config.openraft().unwrap();
             assert!(openraft.heartbeat_interval >= heartbeat_ms);
             assert!(openraft.heartbeat_interval < openraft.election_timeout_min);
+            // openraft also uses the interval as the timeout for a heartbeat's response.
+            let response_timeout = Duration::from_millis(openraft.heartbeat_interval);
+            assert!(response_timeout > config.timing.round_trip_max());
         }
     }
 }

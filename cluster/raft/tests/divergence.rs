@@ -36,10 +36,6 @@ fn sound(config: &mut RaftNodeConfig) {
 
 fn spoiled<const ID: u64>(config: &mut RaftNodeConfig) {
     sound(config);
-    // A leader that stops keeps its port open, so only the election timer replaces it.
-    if ID == 1 {
-        default_timing(config);
-    }
     if config.identity.node_id == ID {
         config.fault = Some(Arc::new(Spoils));
     }

@@ -1,7 +1,6 @@
 //! Taking a place in a cluster: founding once, never under a used id, and swapping places.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use crate::common::cluster::*;
 use crate::common::*;
@@ -100,22 +99,21 @@ impl PeerService for Echo {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn members_ask_each_other_and_nobody_else_may() {
-    const TIMEOUT: Duration = Duration::from_secs(5);
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let (one, three) = (nodes.get(1), nodes.get(3));
     let question = || Bytes::from_static(b"how are you");
-    let early = one.ask(3, question(), TIMEOUT).await.unwrap_err();
+    let early = one.ask(3, question(), DEADLINE).await.unwrap_err();
     assert_says(early, "not finished starting");
     three.serve_peers(Arc::new(Echo));
-    let answer = one.ask(3, question(), TIMEOUT).await.unwrap();
+    let answer = one.ask(3, question(), DEADLINE).await.unwrap();
     assert_eq!(&answer[..], b"\x01how are you");
-    let refused = one.ask(3, Bytes::new(), TIMEOUT).await.unwrap_err();
+    let refused = one.ask(3, Bytes::new(), DEADLINE).await.unwrap_err();
     assert!(matches!(&refused, AskError::Refused(why) if why.contains("nothing was asked")));
-    let unknown = one.ask(9, question(), TIMEOUT).await.unwrap_err();
+    let unknown = one.ask(9, question(), DEADLINE).await.unwrap_err();
     assert!(matches!(unknown, AskError::NotSent(_)), "{unknown}");
 
     let four = nodes.start(4).await;
-    let stranger = four.ask(3, question(), TIMEOUT).await.unwrap_err();
+    let stranger = four.ask(3, question(), DEADLINE).await.unwrap_err();
     assert!(
         matches!(stranger, AskError::NotSent(_)),
         "it knows no members: {stranger}"
@@ -133,6 +131,6 @@ async fn members_ask_each_other_and_nobody_else_may() {
         .find(|(member, _)| member.node_id == 3)
         .unwrap();
     assert!(silent.1.is_err(), "{silent:?}");
-    let gone = one.ask(3, question(), TIMEOUT).await.unwrap_err();
+    let gone = one.ask(3, question(), DEADLINE).await.unwrap_err();
     assert!(!matches!(gone, AskError::Refused(_)), "{gone}");
 }

@@ -13,7 +13,7 @@ use raftpool_ledger::cluster::{ClusterEvent, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, Outcome};
-use raftpool_raft::{LogPolicy, RaftNode, RaftNodeError, Role};
+use raftpool_raft::{LogPolicy, RaftNode, RaftNodeConfig, RaftNodeError, Role};
 use raftpool_store::Fault;
 
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -230,18 +230,33 @@ async fn node_with_a_failed_disk_has_stopped_and_says_so() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn hanging_disk_makes_outcomes_unknown_refuses_overload_and_stops_the_node() {
-    let directory = tempfile::tempdir().unwrap();
-    let (mut config, fatal) = config(directory.path());
+/// Starts a node with a short proposal timeout, and makes its disk hang.
+async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, Arc<Disk>) {
+    // The first proposal must not time out, so it is made before the timeout is shortened.
+    let node = start(&config.data_directory).await;
+    found(&node).await;
+    node.shutdown().await;
     let disk = Arc::new(Disk::default());
     config.fault = Some(disk.clone());
-    config.in_flight_max = 4;
     config.propose_timeout = Duration::from_secs(1);
-    config.sync_stall_limit = Duration::from_secs(3);
     let node = RaftNode::start(config).await.unwrap();
-    found(&node).await;
     disk.hangs.store(true, Ordering::SeqCst);
+    (node, disk)
+}
+
+async fn release_disk_and_shut_down(node: &RaftNode, disk: &Disk) {
+    disk.hangs.store(false, Ordering::SeqCst);
+    let is_idle = async || node.status().in_flight == 0;
+    in_time(wait_until("none is in flight", is_idle)).await;
+    node.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hanging_disk_makes_outcomes_unknown_and_rejects_overload() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut config, _) = config(directory.path());
+    config.in_flight_max = 4;
+    let (node, disk) = start_with_hanging_disk(config).await;
     let (first, second) = join_all((1..=8).map(|sequence| credit(&node, sequence)))
         .await
         .into_iter()
@@ -253,16 +268,21 @@ async fn hanging_disk_makes_outcomes_unknown_refuses_overload_and_stops_the_node
     }
     // Those who stopped waiting have freed nothing: their proposals are still in memory.
     assert_eq!(node.status().in_flight, 4);
+    release_disk_and_shut_down(&node, &disk).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hanging_disk_stops_the_node() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut config, fatal) = config(directory.path());
+    config.sync_stall_limit = Duration::from_secs(3);
+    let (node, disk) = start_with_hanging_disk(config).await;
+    credit(&node, 1).await.unwrap_err();
     in_time(wait_stopped(&node)).await;
     let is_reported = async || !fatal.lock().unwrap().is_empty();
     in_time(wait_until("the failure is reported", is_reported)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk is stalled"));
-    disk.hangs.store(false, Ordering::SeqCst);
-    in_time(wait_until("none is in flight", async || {
-        node.status().in_flight == 0
-    }))
-    .await;
-    node.shutdown().await;
+    release_disk_and_shut_down(&node, &disk).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

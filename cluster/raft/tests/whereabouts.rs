@@ -3,7 +3,7 @@
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::common::cluster::*;
 use crate::common::relay::relay;
@@ -119,7 +119,9 @@ async fn a_copy_of_a_node_ends_and_the_other_one_says_that_there_are_two() {
 async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     const DELAY: Duration = Duration::from_millis(60);
     let mut nodes = Nodes::new();
-    nodes.adjust = default_timing;
+    let timing = nodes.config(1).timing;
+    // No heartbeat is acknowledged before the next one is due.
+    assert!(2 * DELAY > Duration::from_millis(timing.heartbeat_ms));
     for id in 1..=3 {
         let port = reserved_address();
         nodes.listen(id, port);
@@ -137,24 +139,21 @@ async fn nodes_far_from_each_other_keep_their_leader_while_nothing_happens() {
     let through = nodes.get(leader);
     credit(&through, 1).await.unwrap();
     let before = through.leadership();
-    // Ten leases, in which nothing but heartbeats shows that the leader lives.
-    let changed = async {
-        while through.leadership() == before {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let changed = tokio::time::timeout(Duration::from_secs(4), changed).await;
-    assert!(changed.is_err(), "another leader or term: {before:?}");
+    // A silent leader would be replaced by then, so only heartbeats can have kept this one.
+    let replaced_at = Instant::now() + Duration::from_millis(timing.election_timeout_ms * 7 / 2);
+    wait_until("both followers acknowledge a later heartbeat", async || {
+        assert_eq!(through.leadership(), before);
+        let now = Instant::now();
+        let is_later = |silent_ms| now > replaced_at + Duration::from_millis(silent_ms);
+        let members = through.members().await;
+        members.iter().all(|it| it.silent_ms.is_some_and(is_later))
+    })
+    .await;
     credit(&through, 2).await.unwrap();
     assert_eq!(through.leadership(), before);
-    let sampled = async {
-        while through.status().round_trips.len() < 2 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let sampled = tokio::time::timeout(Duration::from_secs(60), sampled).await;
+    let is_sampled = async || through.status().round_trips.len() == 2;
+    wait_until("both round trips are measured", is_sampled).await;
     let measured = through.status().round_trips;
-    assert!(sampled.is_ok(), "{measured:?}");
     assert!(
         measured.values().all(|time| *time >= 2 * DELAY),
         "{measured:?}"

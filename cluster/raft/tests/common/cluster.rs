@@ -311,7 +311,7 @@ pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
                 Ok(committed) => return committed,
                 Err(ProposeError::Stopped(reason)) => panic!("stopped: {reason}"),
                 Err(ProposeError::NotAccepted(_) | ProposeError::Unknown(_)) => {
-                    tokio::task::yield_now().await;
+                    tokio::time::sleep(Duration::from_millis(5)).await;
                 }
             }
         }
