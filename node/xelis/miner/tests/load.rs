@@ -2,21 +2,23 @@
 
 use std::future::pending;
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use raftpool_miner::load::{Kind, Load, LoadConfig, LoadReport, Rate};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 
-use crate::pool::reserved_address;
+use crate::pool::{in_time, reserved_address};
 
 /// How long the script's pool stands still.
 const STALL: Duration = Duration::from_secs(1);
 
 /// A pool of one connection at a time that begins with these lines, and takes `first_after` for
 /// the answer to the first share. It accepts every share, except that it has closed before it
-/// answers the one of number `closes_at`.
-async fn pool(first_after: Duration, closes_at: Option<u64>) -> SocketAddr {
+/// answers the one of number `closes_at`. Returns its address and the number of shares received.
+async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
+    let (received, count) = watch::channel(0);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -42,6 +44,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> SocketAddr {
                     }
                     _ => {
                         shares += 1;
+                        received.send_replace(shares);
                         if shares == 1 {
                             tokio::time::sleep(first_after).await;
                         }
@@ -55,35 +58,50 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> SocketAddr {
             }
         }
     });
-    address
+    (address, count)
 }
 
-async fn load(pool: SocketAddr, change: impl FnOnce(&mut LoadConfig)) -> LoadReport {
+/// Runs a load until the pool has received this many shares.
+async fn load(
+    (pool, mut received): (SocketAddr, watch::Receiver<u64>),
+    shares: u64,
+    change: impl FnOnce(&mut LoadConfig),
+) -> LoadReport {
     let mut config = LoadConfig::new(vec![pool], "xet:abc".into());
-    config.rate = Rate::PerSecond(100.0);
-    config.duration = Duration::from_millis(2_500);
+    config.duration = Duration::from_secs(3600);
     change(&mut config);
-    Load::start(config).unwrap().run(pending()).await
+    let stop = async {
+        received.wait_for(|count| *count >= shares).await.unwrap();
+    };
+    in_time(Load::start(config).unwrap().run(stop)).await
 }
 
 #[tokio::test]
 async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_its_wait() {
-    let report = load(pool(STALL, None).await, |config| config.in_flight_max = 1).await;
+    let started = Instant::now();
+    let report = load(pool(STALL, None).await, 200, |config| {
+        config.rate = Rate::PerSecond(100.0);
+        config.in_flight_max = 1;
+    })
+    .await;
+    // A slow machine only raises the times and counts that are compared here.
+    let took = started.elapsed();
+    assert!(took >= Duration::from_millis(1_500), "too fast: {report}");
     let accepted = report.accepted();
-    assert!((150..400).contains(&accepted), "{report}");
+    assert!(accepted >= 200, "{report}");
     assert_eq!(report.latency.count, accepted);
     // About a hundred were due meanwhile. A load that waits for answers before it sends again
     // would have seen one slow share, and a tenth of them would not be slow.
     assert!(report.latency.p90_ms > 250.0, "{report}");
     assert!(report.latency.max_ms >= 900.0, "{report}");
     // It was the pool that kept them back, and the load does not take the blame.
-    assert!(report.own.lag.p50_ms < 100.0, "{report}");
-    assert!(report.own.lag.count < accepted, "{report}");
+    let held_back = accepted - report.own.lag.count;
+    assert!(held_back >= 70, "{report}");
 }
 
 #[tokio::test]
 async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() {
-    let report = load(pool(Duration::ZERO, Some(20)).await, |config| {
+    let report = load(pool(Duration::ZERO, Some(20)).await, 40, |config| {
         config.rate = Rate::Saturate;
         config.in_flight_max = 4;
     })
@@ -99,11 +117,11 @@ async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() 
 
 #[tokio::test]
 async fn a_pool_that_is_not_there_is_reported_and_does_not_hang() {
-    let report = load(reserved_address(), |config| {
-        config.connections = 5;
-        config.duration = Duration::from_millis(200);
-    })
-    .await;
+    let mut config = LoadConfig::new(vec![reserved_address()], "xet:abc".into());
+    config.rate = Rate::PerSecond(100.0);
+    config.connections = 5;
+    config.duration = Duration::from_millis(200);
+    let report = in_time(Load::start(config).unwrap().run(pending())).await;
     assert_eq!(report.connected, 0);
     let (reason, count) = report.connect_failures.first_key_value().unwrap();
     assert!(reason.contains("connect: connection refused"), "{reason}");

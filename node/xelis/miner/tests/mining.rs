@@ -194,20 +194,24 @@ async fn a_pool_that_refuses_the_miner_is_left() {
     assert_eq!(stats.pool, Some(second.address()));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_silent_pool_is_left() {
     let first = Pool::bind().await;
     let second = Pool::bind().await;
     let mut config = config(&[&first, &second]);
-    // The second pool has to greet the miner within this time too.
-    config.timing.handshake_timeout = Duration::from_secs(2);
+    let timeout = Duration::from_secs(60);
+    config.timing.handshake_timeout = timeout;
     let miner = Miner::start(config).unwrap();
-    let _silent = first.accept().await;
+    let mut silent = first.accept().await;
+    silent.read_handshake().await;
+    tokio::time::pause();
+    tokio::time::advance(timeout).await;
+    tokio::time::resume();
     let mut peer = second.welcome(1).await;
     peer.read_share().await;
     assert_eq!(
         miner.stats().last_error.as_deref(),
-        Some("no job within 2s")
+        Some("no job within 60s")
     );
 }
 
