@@ -1,5 +1,8 @@
 //! Fake endpoints for the tests: recorded answers, and answers that go wrong in every way.
 
+#[path = "../../../../tests/shared/clock.rs"]
+pub(crate) mod clock;
+
 use std::{
     collections::VecDeque,
     future::{self, Future},
@@ -16,6 +19,7 @@ use axum::{
     routing::post,
 };
 use parking_lot::Mutex;
+use proptest::test_runner::{Config, RngSeed};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::{
@@ -33,6 +37,14 @@ pub(crate) const POOL: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v
 
 pub(crate) fn pool() -> Address {
     Address::parse(POOL, Network::Devnet).expect("a recorded address")
+}
+
+/// A fixed seed, which `PROPTEST_RNG_SEED` overrides.
+pub(crate) fn proptest_config() -> Config {
+    Config {
+        rng_seed: RngSeed::Fixed(7),
+        ..Config::default()
+    }
 }
 
 /// Fails unless the text, mostly that of an error, has this part.

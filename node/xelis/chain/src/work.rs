@@ -62,6 +62,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(crate::testing::proptest_config())]
+
         #[test]
         fn any_bytes_round_trip(bytes in proptest::collection::vec(any::<u8>(), WORK_SIZE)) {
             let bytes: [u8; WORK_SIZE] = bytes.try_into().expect("the strategy makes 112 bytes");

@@ -8,16 +8,22 @@ use tokio::net::{TcpListener, TcpSocket};
 use crate::transport::{Bytes, RESPONSE_BYTES_MAX};
 use crate::{HttpTransport, Transport, TransportError};
 
-async fn call(url: &str, path: &str, timeout_ms: u64) -> Result<Bytes, TransportError> {
-    let transport = HttpTransport::new(url, None, Duration::from_millis(timeout_ms)).unwrap();
+async fn call(url: &str, path: &str) -> Result<Bytes, TransportError> {
+    let transport = HttpTransport::new(url, None, Duration::from_secs(30)).unwrap();
     transport.post(path, Bytes::new()).await
+}
+
+/// Never responds. The paused clock jumps to the client's timeout, now that the request has arrived.
+async fn silent() {
+    tokio::time::pause();
+    std::future::pending().await
 }
 
 #[tokio::test]
 async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Result<()> {
     let router = Router::new()
         .route("/xmr/json_rpc", post(|| async { "{}" }))
-        .route("/silent", post(std::future::pending::<()>))
+        .route("/silent", post(silent))
         .route(
             "/large",
             post(|| async { vec![0_u8; RESPONSE_BYTES_MAX + 1] }),
@@ -28,26 +34,19 @@ async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Resu
     let url = format!("http://{}", listener.local_addr()?);
     tokio::spawn(async { axum::serve(listener, router).await });
     assert_eq!(
-        call(&format!("{url}/xmr/json_rpc"), "/json_rpc", 30_000).await?,
+        call(&format!("{url}/xmr/json_rpc"), "/json_rpc").await?,
         "{}"
     );
-    assert_eq!(
-        call(&url, "/login", 30_000).await,
-        Err(TransportError::Denied)
-    );
-    for (path, timeout_ms) in [("/silent", 1000), ("/large", 30_000), ("/proxy", 30_000)] {
-        assert!(
-            call(&url, path, timeout_ms)
-                .await
-                .unwrap_err()
-                .may_have_executed(),
-            "{path}"
-        );
+    assert_eq!(call(&url, "/login").await, Err(TransportError::Denied));
+    for path in ["/large", "/proxy", "/silent"] {
+        let error = call(&url, path).await.unwrap_err();
+        assert!(error.may_have_executed(), "{path}");
     }
+    tokio::time::resume();
     // Bound but not listening, so that no other test can take the port.
     let closed = TcpSocket::new_v4()?;
     closed.bind("127.0.0.1:0".parse()?)?;
-    let refused = call(&format!("http://{}", closed.local_addr()?), "/", 30_000).await;
+    let refused = call(&format!("http://{}", closed.local_addr()?), "/").await;
     assert!(matches!(refused, Err(TransportError::NotSent(_))));
     Ok(())
 }

@@ -169,6 +169,8 @@ fn the_empty_key_is_refused() -> anyhow::Result<()> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::proptest_config())]
+
     #[test]
     fn any_text_is_refused_or_is_its_own_canonical_form(text in "(xel:|xet:)?[a-z0-9:]{0,80}") {
         if let Ok(address) = Address::parse(&text, Network::Mainnet) {

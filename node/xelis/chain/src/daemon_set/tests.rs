@@ -9,14 +9,17 @@ use super::*;
 use crate::{
     daemon_client::DaemonClient,
     testing::{
-        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_says, eventually, exchange, pool,
-        refused_url, soon,
+        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_says, clock::hide_stalls, eventually,
+        exchange, pool, refused_url, soon,
     },
 };
 
+/// A request timeout that does not expire within a test.
+const NEVER: Duration = Duration::from_secs(3600);
+
 const QUICK: HealthSettings = HealthSettings {
     interval: Duration::from_millis(10),
-    deadline: Duration::from_secs(5),
+    deadline: DEADLINE,
     behind_max: 8,
     peers_needed: PeersNeeded::Never,
     alone_max: Duration::ZERO,
@@ -32,10 +35,7 @@ fn client(url: &str, timeout: Duration) -> Arc<dyn Daemon> {
 }
 
 async fn start(urls: &[&str], settings: HealthSettings) -> Arc<DaemonSet> {
-    let daemons = urls
-        .iter()
-        .map(|url| client(url, Duration::from_secs(2)))
-        .collect();
+    let daemons = urls.iter().map(|url| client(url, NEVER)).collect();
     let set = DaemonSet::start_with(daemons, Network::Devnet, settings);
     soon("the first checks", set.board.wait_until_checked()).await;
     set
@@ -94,12 +94,13 @@ async fn reads_go_to_the_first_fail_over_and_return() {
 
 #[tokio::test]
 async fn a_call_that_hangs_or_babbles_fails_over_and_is_remembered() {
+    hide_stalls();
     for trouble in [Reply::Never, Reply::Raw(200, b"<html>".to_vec())] {
         let (first, second) = (FakeDaemon::start().await, FakeDaemon::start().await);
         second.set(|state| state.nonce = 2);
         let daemons = vec![
             client(&first.endpoint.url, Duration::from_millis(300)),
-            client(&second.endpoint.url, Duration::from_secs(5)),
+            client(&second.endpoint.url, NEVER),
         ];
         let set = DaemonSet::start_with(daemons, Network::Devnet, ONCE);
         soon("the first checks", set.board.wait_until_checked()).await;
@@ -328,6 +329,7 @@ async fn a_lost_answer_to_a_block_is_open() {
 
 #[tokio::test]
 async fn a_block_goes_first_to_the_source_of_its_template() {
+    hide_stalls();
     let (first, second, set) = two(QUICK).await;
     first.set(|state| state.trouble = Some(Reply::Raw(503, Vec::new())));
     let template = template(&set).await;
@@ -335,10 +337,8 @@ async fn a_block_goes_first_to_the_source_of_its_template() {
     health_becomes(&set, &[true, true], "both are healthy").await;
     second.set(|state| state.submit = Reply::Never);
     assert_eq!(set.sending_order(Some(1)), [1, 0]);
-    let answer = set
-        .submit_block(&template.header)
-        .await
-        .expect("the first takes it");
+    let answer = soon("the first's response", set.submit_block(&template.header)).await;
+    let answer = answer.expect("the first takes it");
     assert_eq!(answer, SubmitBlockAnswer::Accepted);
     assert_eq!(second.endpoint.count("submit_block"), 1);
     assert_eq!(set.sources.lock().front(), Some(&(template.work_hash, 1)));
@@ -346,7 +346,14 @@ async fn a_block_goes_first_to_the_source_of_its_template() {
 
 #[tokio::test]
 async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
-    let (first, second, set) = two(QUICK).await;
+    hide_stalls();
+    let (first, second) = (FakeDaemon::start().await, FakeDaemon::start().await);
+    let daemons = vec![
+        client(&first.endpoint.url, NEVER),
+        client(&second.endpoint.url, Duration::from_secs(1)),
+    ];
+    let set = DaemonSet::start_with(daemons, Network::Devnet, QUICK);
+    soon("the first checks", set.board.wait_until_checked()).await;
     let answer = set.submit_transaction(&[7]).await.expect("an answer");
     assert_eq!(answer, SubmitTransactionAnswer::Accepted);
     for daemon in [&first, &second] {

@@ -169,6 +169,8 @@ prop_compose! {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::proptest_config())]
+
     #[test]
     fn headers_round_trip(header in any_header()) {
         prop_assert_eq!(BlockHeader::decode(&header.encode()), Ok(header));

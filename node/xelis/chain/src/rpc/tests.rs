@@ -6,7 +6,6 @@ use tokio::{
 use super::*;
 use crate::testing::{Exchange, FakeEndpoint, Reply, recorded, refused_url, soon};
 
-const SHORT: Duration = Duration::from_secs(1);
 const LONG: Duration = Duration::from_secs(10);
 
 fn client(url: &str, timeout: Duration) -> RpcClient {
@@ -67,13 +66,18 @@ async fn a_refused_connection_is_clear() {
 
 #[tokio::test]
 async fn a_time_out_after_the_request_was_read_is_ambiguous() {
-    let endpoint = FakeEndpoint::start(|_| Reply::Never).await;
-    let error = error_of(&endpoint.url, SHORT).await;
+    let endpoint = FakeEndpoint::start(|_| {
+        // The paused clock jumps to the client's timeout.
+        tokio::time::pause();
+        Reply::Never
+    })
+    .await;
+    let error = error_of(&endpoint.url, LONG).await;
     assert!(
         matches!(
             error,
             ChainError::TimedOut {
-                timeout_ms: 1_000,
+                timeout_ms: 10_000,
                 ..
             }
         ),

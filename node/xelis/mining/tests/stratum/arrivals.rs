@@ -5,10 +5,11 @@ use std::time::Duration;
 use raftpool_ledger::command::Scheme;
 use raftpool_stratum::{Encryption, Protocol, ServerCertificate, StratumConfig};
 use raftpool_xelis_mining::{GETWORK, XATUM};
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
+use crate::harness::clock::hide_stalls;
 use crate::harness::tls::*;
 use crate::harness::*;
 
@@ -54,6 +55,7 @@ async fn a_tls_port_serves_tls_and_tells_a_plain_miner_what_it_wants() {
 
 #[tokio::test]
 async fn who_is_not_taken_is_told_so_over_tls_as_well() {
+    hide_stalls();
     for encryption in [Encryption::Tls, Encryption::Both] {
         let pool = Pool::with_tls(encryption, |config| config.connections_per_ip_max = 1).await;
         let mut honest = tls_miner(&pool, pool.trusted()).await;
@@ -75,22 +77,20 @@ async fn who_is_not_taken_is_told_so_over_tls_as_well() {
 /// Handshakes cost more than they tell: beyond some they get the alert that TLS has for it.
 #[tokio::test]
 async fn a_storm_on_a_tls_port_is_told_with_an_alert() {
+    hide_stalls();
     let pool = Pool::with_tls(Encryption::Tls, |config| config.connections_per_ip_max = 1).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
-    let mut alerts = 0;
-    let deadline = tokio::time::Instant::now() + DEADLINE;
-    while alerts == 0 {
-        assert!(tokio::time::Instant::now() < deadline, "no alert");
-        // All at once: one after the other, a busy machine stays below the limit.
-        let storm = (0..100).map(|_| async {
-            let stream = TcpStream::connect(pool.address()).await.unwrap();
-            handshake(stream, pool.trusted()).await.err()
-        });
-        // A connection that is gone before the greeting is through brings another error.
-        for error in futures_util::future::join_all(storm).await.iter().flatten() {
-            alerts += usize::from(error.to_string().contains("AccessDenied"));
-        }
-    }
+    // No handshake is completed, so those that the server takes on keep their slots.
+    let storm = (0..100).map(|_| async {
+        let mut stream = TcpStream::connect(pool.address()).await.unwrap();
+        let mut record = [0; 7];
+        stream.write_all(&[0x16]).await.ok()?;
+        stream.read_exact(&mut record).await.ok()?;
+        Some(record)
+    });
+    let records = in_time(futures_util::future::join_all(storm)).await;
+    let access_denied = [0x15, 3, 3, 0, 2, 2, 49];
+    assert!(records.contains(&Some(access_denied)), "{records:?}");
     assert_mines(&mut honest).await;
 }
 

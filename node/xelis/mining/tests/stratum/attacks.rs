@@ -7,6 +7,7 @@ use raftpool_stratum::{Encryption, StratumConfig};
 use raftpool_xelis_mining::GETWORK;
 
 use crate::harness::attack::{Attack, Attackers, Honest};
+use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
 const HONEST: u8 = 4;
@@ -16,11 +17,22 @@ const PHASE_DEADLINE: Duration = Duration::from_secs(90);
 
 /// Bounds that are reached soon.
 fn strict(config: &mut StratumConfig) {
-    config.hello_timeout_ms = 500;
     config.connections_per_ip_max = 20;
     config.connects_per_minute_per_ip_max = 60;
     config.bans.shares_min = 5;
     config.bans.garbage_per_ip = 10;
+}
+
+/// Moves the chain beyond the grace period while no honest share is in flight, so that only the
+/// attackers, who keep their first job, are late.
+async fn outdate_the_attackers_job(pool: &Pool, honest: &mut [Honest]) {
+    let has_job = || pool.ledger_miner(MINER).is_some();
+    until_within(PHASE_DEADLINE, "an attacker has a job", has_job).await;
+    let newer = template(101 + config().grace_heights);
+    pool.new_template(newer.clone());
+    for miner in honest {
+        in_time(miner.wait_for_job(&newer)).await.unwrap();
+    }
 }
 
 /// Honest miners work while the attack goes on, until it is `shut_out`.
@@ -40,16 +52,19 @@ async fn honest_miners_bear(
     let attackers = Attackers::start(door, attack, addresses, connections);
     let attempts = u64::from(addresses);
     until("the attack has begun", || attackers.attempts() >= attempts).await;
+    if attack == Attack::StaleShares {
+        outdate_the_attackers_job(pool, &mut honest).await;
+    }
     let work = honest.into_iter().map(|mut miner| async move {
         for _ in 0..SHARES {
-            miner.share().await.unwrap();
+            let response = tokio::time::timeout(PHASE_DEADLINE, miner.share()).await;
+            let response =
+                response.unwrap_or_else(|_| panic!("{attack:?} starves an honest miner"));
+            response.unwrap();
         }
         miner
     });
-    let work = futures_util::future::join_all(work);
-    let mut honest = tokio::time::timeout(PHASE_DEADLINE, work)
-        .await
-        .unwrap_or_else(|_| panic!("{attack:?} keeps honest miners from working"));
+    let mut honest = futures_util::future::join_all(work).await;
     until_within(PHASE_DEADLINE, "the attackers are shut out", || {
         shut_out(pool)
     })
@@ -114,21 +129,10 @@ async fn one_good_share_again_and_again() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shares_of_a_job_that_becomes_old() {
     let pool = Pool::configured(strict).await;
-    let bear = honest_miners_bear(&pool, Attack::StaleShares, 1, 10, |pool| {
+    honest_miners_bear(&pool, Attack::StaleShares, 1, 10, |pool| {
         pool.metric("shares_total", Some("stale")) >= 100.0
-    });
-    let heights = async {
-        // So slow that honest miners are never late.
-        let mut ticks = tokio::time::interval(Duration::from_secs(1));
-        for height in 100.. {
-            ticks.tick().await;
-            pool.new_template(template(height));
-        }
-    };
-    tokio::select! {
-        () = bear => {}
-        () = heights => unreachable!("the chain goes on"),
-    }
+    })
+    .await;
     assert_eq!(pool.metric("bans_total", None), 0.0);
 }
 
@@ -145,9 +149,14 @@ async fn bad_works_over_getwork() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn half_a_request_and_nothing_more() {
-    let pool = Pool::configured(strict).await;
+    // The short timeout applies to the honest miners too.
+    hide_stalls();
+    let mut config = config();
+    strict(&mut config);
+    config.hello_timeout_ms = 500;
+    let pool = Pool::with(config).await;
     honest_miners_bear(&pool, Attack::SlowLoris, 20, 30, |pool| {
         pool.disconnects("hello") >= 100.0
             && pool.metric("connections_refused_total", None) >= 100.0

@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 
 use raftpool_ledger::command::command::Body;
 
+use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
 #[tokio::test]
@@ -135,6 +136,7 @@ async fn a_block_is_given_up_when_the_chain_is_stable_above_it() {
 
 #[tokio::test]
 async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
+    hide_stalls();
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
     // Found by a clock that is ahead of the daemon's, which then made a template by its own.
     let parents_ms = template(100).header.timestamp_ms + 1_900;

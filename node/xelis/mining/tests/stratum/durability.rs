@@ -6,6 +6,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::Fault;
 use raftpool_stratum::StratumConfig;
 
+use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
 /// Ids of all batches with shares that were proposed, one per attempt.
@@ -107,6 +108,7 @@ async fn a_share_that_was_certainly_not_stored_may_be_sent_again() {
 
 #[tokio::test]
 async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() {
+    hide_stalls();
     const SHARES: u64 = 40;
     for (seed, faults) in [(3_u64, 20), (77, 45), (2_024, 60)] {
         println!("seed {seed}, {faults} faults");

@@ -11,6 +11,7 @@ use raftpool_xelis_mining::getwork_router;
 use serde_json::json;
 use tokio_tungstenite::tungstenite::Message;
 
+use crate::harness::clock::hide_stalls;
 use crate::harness::getwork::{GetworkClient, Said, assert_turned_away, serve};
 use crate::harness::*;
 
@@ -223,6 +224,7 @@ async fn work_that_is_not_a_sent_jobs_is_refused_with_the_reason() {
 
 #[tokio::test]
 async fn a_clock_behind_the_daemons_is_right_as_long_as_it_is_ahead_of_the_parents() {
+    hide_stalls();
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
     let template = template(100);
     let tips_ms = template.header.timestamp_ms - 1_000;
@@ -231,12 +233,7 @@ async fn a_clock_behind_the_daemons_is_right_as_long_as_it_is_ahead_of_the_paren
     let mut client = pool.getwork_miner(MINER, "w").await;
     let mut work = client.job.clone().unwrap().work;
     work.timestamp_ms = tips_ms;
-    // The daemon is asked beside everything else.
-    let deadline = tokio::time::Instant::now() + DEADLINE;
-    while client.submit(&work).await.is_err() {
-        assert!(tokio::time::Instant::now() < deadline, "never accepted");
-        work.nonce += 1;
-    }
+    assert_eq!(client.submit(&work).await, Ok(()));
     work.timestamp_ms -= 1;
     let reason = client.submit(&work).await.unwrap_err();
     assert!(reason.contains("1 ms earlier"), "{reason}");
@@ -428,6 +425,7 @@ async fn a_slow_reader_is_dropped_and_others_notice_nothing() {
     while honest.next_job().await.height != 101 {}
     let share = honest.job.clone().unwrap().work;
     assert_eq!(honest.submit(&share).await, Ok(()));
-    pool.until_disconnects("slow", 1.0).await;
+    // Filling the socket buffers takes tens of thousands of messages, so this has no deadline.
     flood.await.unwrap();
+    pool.until_disconnects("slow", 1.0).await;
 }

@@ -7,6 +7,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use super::arrivals::proxy_header;
+use crate::harness::clock::hide_stalls;
 use crate::harness::getwork::{GetworkClient, Said, assert_turned_away};
 use crate::harness::tls::*;
 use crate::harness::*;

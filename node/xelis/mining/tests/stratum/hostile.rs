@@ -6,6 +6,7 @@ use raftpool_stratum::StratumConfig;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
+use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
 /// A share of an honest miner goes through.
@@ -115,6 +116,7 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
 
 #[tokio::test]
 async fn who_says_nothing_is_closed_with_a_reason() {
+    hide_stalls();
     let pool = Pool::configured(|config| config.hello_timeout_ms = 1_000).await;
     let mut silent = pool.connect().await;
     let mut half = pool.connect().await;
@@ -130,6 +132,7 @@ async fn who_says_nothing_is_closed_with_a_reason() {
 
 #[tokio::test]
 async fn a_miner_that_went_silent_is_closed() {
+    hide_stalls();
     let pool = Pool::configured(|config| config.idle_timeout_ms = 1_000).await;
     let mut client = pool.miner(MINER, "x").await;
     client
@@ -176,8 +179,9 @@ async fn a_slow_reader_does_not_block_others() {
     let mut honest = pool.miner(OTHER_MINER, "x").await;
     pool.new_template(template(101));
     assert_eq!(honest.next_job().await.work_hash, template(101).work_hash.0);
-    pool.until_disconnects("slow", 1.0).await;
+    // Filling the socket buffers takes tens of thousands of messages, so this has no deadline.
     flood.await.unwrap();
+    pool.until_disconnects("slow", 1.0).await;
 }
 
 #[tokio::test]

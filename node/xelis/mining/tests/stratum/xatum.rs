@@ -5,6 +5,7 @@ use raftpool_stratum::Encryption;
 use raftpool_xelis_mining::XATUM;
 
 use super::getwork::spoiled;
+use crate::harness::clock::hide_stalls;
 use crate::harness::tls::Protection::{Plain, Tls};
 use crate::harness::xatum::*;
 use crate::harness::*;
@@ -211,6 +212,7 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
 
 #[tokio::test]
 async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
+    hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
         config.listeners[0].speaks = XATUM;
         config.connections_per_ip_max = 3;

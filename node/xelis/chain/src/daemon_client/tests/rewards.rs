@@ -1,14 +1,17 @@
 //! The reward that a template carries, which its daemon says elsewhere, late or not at all.
 
-use tokio::time;
+use std::time::Duration;
 
-use super::{TIMEOUT, client, replay};
-use crate::testing::{FakeEndpoint, Reply, exchange, pool};
-use crate::{ChainReader, MiningDaemon};
+use super::replay;
+use crate::daemon_client::DaemonClient;
+use crate::testing::clock::hide_stalls;
+use crate::testing::{FakeEndpoint, Reply, exchange, pool, soon};
+use crate::{ChainReader, MiningDaemon, Network};
 
 #[tokio::test]
 async fn a_template_carries_the_reward_its_daemon_says_and_zero_when_it_does_not()
 -> anyhow::Result<()> {
+    hide_stalls();
     let template = exchange("daemon", "get_block_template", "");
     let info = exchange("daemon", "get_info", "");
     let (endpoint, client) = replay(&[&template, &info, &template]).await;
@@ -41,10 +44,9 @@ async fn a_daemon_that_keeps_its_reward_to_itself_keeps_no_template_waiting() ->
         _ => Reply::Never,
     })
     .await;
-    let client = client(&endpoint);
-    let asked_at = time::Instant::now();
-    assert_eq!(client.template(&pool()).await?.miner_reward_atomic, 0);
-    // The client's own time-out would be ten seconds.
-    assert!(asked_at.elapsed() < TIMEOUT / 2);
+    // The request's own timeout cannot end the wait within this test.
+    let client = DaemonClient::new(&endpoint.url, Network::Devnet, Duration::from_secs(3600))?;
+    let template = soon("the template", client.template(&pool())).await?;
+    assert_eq!(template.miner_reward_atomic, 0);
     Ok(())
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::{FutureExt, SinkExt, StreamExt};
+use raftpool_chain::Template;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::JoinSet;
@@ -281,6 +282,18 @@ impl Honest {
                     true => Ok(started.elapsed()),
                     false => Err(line),
                 };
+            }
+        }
+    }
+
+    /// Reads until the job of this template arrives.
+    pub async fn wait_for_job(&mut self, template: &Template) -> Result<(), String> {
+        let work_hash = template.work_hash.to_string();
+        loop {
+            let line = self.next_line().await?;
+            self.note_job(&line);
+            if line.contains(&work_hash) {
+                return Ok(());
             }
         }
     }

@@ -2,6 +2,8 @@
 
 pub mod attack;
 mod client;
+#[path = "../../../../../../tests/shared/clock.rs"]
+pub mod clock;
 pub mod getwork;
 pub mod tls;
 pub mod xatum;
@@ -67,25 +69,6 @@ pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnM
 pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
     let waited = tokio::time::timeout(DEADLINE, future).await;
     waited.expect("it ends in time")
-}
-
-/// Makes Tokio's clock advance in small steps, and only while the runtime runs, so that a stall of
-/// the process cannot expire a short timeout. Requires the current-thread runtime.
-pub fn hide_stalls() {
-    const STEP: Duration = Duration::from_millis(5);
-    tokio::time::pause();
-    let (tick, mut ticks) = tokio::sync::mpsc::channel(1);
-    // A running blocking task also keeps the paused clock from jumping to the next timer.
-    tokio::task::spawn_blocking(move || {
-        while tick.blocking_send(()).is_ok() {
-            std::thread::sleep(STEP);
-        }
-    });
-    tokio::spawn(async move {
-        while ticks.recv().await.is_some() {
-            tokio::time::advance(STEP).await;
-        }
-    });
 }
 
 /// The user name of one of `MINER`'s workers.
