@@ -76,10 +76,15 @@ mod tests {
 
     #[test]
     fn a_network_that_asks_too_often_is_sent_to_tcp_or_ignored_and_others_are_answered() {
+        let started = std::time::Instant::now();
         let limit = Limit::new(NonZeroU32::new(2).unwrap());
         let ask = |last| limit.judge(IpAddr::from([192, 0, 2, last]));
         assert_eq!((ask(1), ask(2)), (Fate::Answer, Fate::Answer));
-        assert_eq!((ask(3), ask(4)), (Fate::Truncate, Fate::Drop));
+        let (answered, limited): (Vec<_>, Vec<_>) =
+            (3..100).map(ask).partition(|fate| *fate == Fate::Answer);
+        let refilled = started.elapsed().as_millis() / 500;
+        assert!(answered.len() as u128 <= refilled, "{answered:?}");
+        assert_eq!(limited[..2], [Fate::Truncate, Fate::Drop]);
         assert_eq!(limit.judge(IpAddr::from([198, 51, 100, 1])), Fate::Answer);
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::clock::hide_stalls;
 use crate::doubles::{OddCluster, Reads};
 use crate::support::TestPool;
 
@@ -25,6 +26,7 @@ async fn odd_pool(request_timeout_ms: u64) -> anyhow::Result<(TestPool, Arc<OddC
 
 #[tokio::test]
 async fn a_slow_read_ends_its_request_and_keeps_its_turn() -> anyhow::Result<()> {
+    hide_stalls();
     let (pool, cluster) = odd_pool(50).await?;
     cluster.set(Reads::Hang);
     for _ in 0..3 {

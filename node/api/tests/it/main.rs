@@ -11,6 +11,8 @@ mod books;
 mod branding;
 mod browser;
 mod chain;
+#[path = "../../../../tests/shared/clock.rs"]
+mod clock;
 mod coins;
 mod compatibility;
 mod contract;

@@ -31,6 +31,7 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tokio_tungstenite::tungstenite::Message;
 
+use crate::clock::hide_stalls;
 use crate::support::{TestPool, keys};
 
 const NAME: &str = "pool.example";
@@ -243,6 +244,7 @@ async fn whom_a_balancer_brings_in_plain_gets_his_page_and_the_connections_of_on
 
 #[tokio::test]
 async fn whoever_begins_and_waits_is_closed_and_counts_until_then() -> anyhow::Result<()> {
+    hide_stalls();
     let limits = |config: &mut ApiConfig| {
         config.header_timeout_ms = 1_000;
         config.connections_per_ip_max = 3;
@@ -316,6 +318,7 @@ async fn requests_at_a_time_count_like_connections_and_name_their_host() -> anyh
 
 #[tokio::test]
 async fn http_2_ends_with_the_api_and_when_it_has_nothing_to_do() -> anyhow::Result<()> {
+    hide_stalls();
     let limits = |config: &mut ApiConfig| {
         config.header_timeout_ms = 1_000;
         config.shutdown_timeout_ms = 100;

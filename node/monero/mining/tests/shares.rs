@@ -1,11 +1,14 @@
 //! Which shares are credited.
 
+use std::time::Duration;
+
 use raftpool_ledger::testing::Fault;
 use raftpool_monero_mining::miner::{Miner, Solution};
 use raftpool_randomx::HashError;
 
+use crate::clock::hide_stalls;
 use crate::fakes::{BASE_REWARD, FakeHasher};
-use crate::harness::{MINER, Pool, assert_rejected, skip};
+use crate::harness::{MINER, Pool, assert_rejected};
 
 #[tokio::test]
 async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
@@ -73,6 +76,7 @@ async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
 
 #[tokio::test]
 async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
+    hide_stalls();
     let pool = Pool::start().await;
     pool.grow(|chain| chain.next_seed = Some([9; 32])).await;
     assert_eq!(pool.hasher.0.lock().next, Some([9; 32]));
@@ -83,7 +87,7 @@ async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
     miner.submit(&late).await.unwrap();
     assert_eq!(miner.job().seed, [9; 32]);
     miner.mine_share().await.unwrap();
-    skip(4).await;
+    tokio::time::advance(Duration::from_secs(4)).await;
     assert_rejected(miner.submit(&stale).await, "stale share");
     assert_eq!(pool.credited("rig"), 2);
 }

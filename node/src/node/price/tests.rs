@@ -100,24 +100,33 @@ async fn one_working_source_gives_no_price_and_every_failure_is_named() {
     // Bound but not listening, so that connections are refused and the port stays reserved.
     let dead = TcpSocket::new_v4().unwrap();
     dead.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let paths = ["a", "html", "error", "slow", "oversized"];
+    let paths = ["a", "html", "error", "oversized"];
     let mut urls = paths
         .map(|path| format!("{base}/{path}?key=secret"))
         .to_vec();
     urls.push(format!("http://{}/", dead.local_addr().unwrap()));
     let mut feed = feed(&cluster, urls);
-    feed.source_timeout = Duration::from_secs(3);
     let fault = feed.step().await.unwrap();
     for cause in [
         "0.05;",
         "invalid JSON",
         "429",
-        "timed out",
         "oversized",
         "cannot connect",
     ] {
         assert!(fault.contains(cause), "{fault}");
     }
+    assert!(!fault.contains("secret"), "{fault}");
+    assert_eq!(current(&cluster), None);
+}
+
+#[tokio::test]
+async fn a_source_that_never_responds_times_out() {
+    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    let mut feed = feed(&cluster, [format!("{base}/slow?key=secret")]);
+    feed.source_timeout = Duration::from_millis(100);
+    let fault = feed.step().await.unwrap();
+    assert!(fault.contains("timed out"), "{fault}");
     assert!(!fault.contains("secret"), "{fault}");
     assert_eq!(current(&cluster), None);
 }

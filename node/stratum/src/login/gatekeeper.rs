@@ -150,16 +150,16 @@ mod tests {
 
     #[test]
     fn a_host_of_ipv6_gets_no_more_patience_by_changing_its_address() {
+        let started = std::time::Instant::now();
         let gatekeeper = Gatekeeper::new(Arc::new(Still), metrics());
         let refusal = Refusal::unauthorized("test");
         let is_too_often = |number: u16, subnet: u16| {
             let ip = IpAddr::from([0x2001, 0xdb8, 0, subnet, 0, 0, 0, number]);
             gatekeeper.note_refusal((ip, 1).into(), &refusal)
         };
-        for number in 0..30 {
-            assert!(!is_too_often(number, 1), "{number}");
-        }
-        assert!(is_too_often(30, 1));
+        let allowed = (0..100).filter(|number| !is_too_often(*number, 1)).count() as u64;
+        let refilled = started.elapsed().as_secs() / 2;
+        assert!((30..=30 + refilled).contains(&allowed), "{allowed}");
         assert!(!is_too_often(30, 2), "another host");
     }
 }

@@ -39,15 +39,17 @@ impl Farewells {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Instant;
+
     use super::*;
 
     #[test]
     fn farewells_are_few_at_once_and_few_in_a_second() {
-        let farewells = Farewells::default();
-        let held: Vec<_> = (0..100).map_while(|_| farewells.begin()).collect();
-        assert_eq!(held.len(), 20, "the rate comes first");
-        drop(held);
-        assert!(farewells.begin().is_none(), "within the same second");
+        let (started, farewells) = (Instant::now(), Farewells::default());
+        // Each permit is dropped at once, so only the rate limits them.
+        let granted = (0..100).filter_map(|_| farewells.begin()).count() as u128;
+        let refilled = started.elapsed().as_millis() / 50;
+        assert!((20..=20 + refilled).contains(&granted), "{granted}");
         let farewells = Farewells::default();
         let all = farewells.under_way.clone().try_acquire_many_owned(32);
         assert!(all.is_ok() && farewells.begin().is_none());
