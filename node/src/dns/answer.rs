@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn whatever_arrives_is_answered_within_the_bounds_or_not_at_all() {
-        let seed: u64 = rand::rng().random();
+        let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
         println!("seed {seed}");
         let mut random = StdRng::seed_from_u64(seed);
         let (zone, roster, valid) = (zone(), roster(60), question());

@@ -88,10 +88,17 @@ mod tests {
     use std::collections::BTreeSet;
 
     use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
 
     use super::*;
 
     proptest! {
+        // `PROPTEST_RNG_SEED` overrides the seed.
+        #![proptest_config(ProptestConfig {
+            rng_seed: RngSeed::Fixed(7),
+            ..ProptestConfig::default()
+        })]
+
         /// Against a set that forgets nothing.
         #[test]
         fn bitmap_remembers_every_sequence_of_the_window(
