@@ -1,10 +1,13 @@
-//! Data directories that older programs have written: this one opens each and finds the books that
-//! were in it.
+//! The current binary opens the data directories that earlier releases wrote, and finds their ledgers.
 //!
 //! `tests/testdata/data-directories` has one for each store format and one for each release since
-//! 0.2.0, with what the program that wrote it said of its ledger. `UPDATE_EXPECT=1` records the one of the
-//! previous release when it is missing; what is there is never written again.
+//! 0.2.0, with what that release reported about its ledger. `UPDATE_EXPECT=1` records the previous
+//! release's if it is missing; an existing recording is never rewritten.
 
+mod coins;
+mod record;
+
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -12,146 +15,149 @@ use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_store::FORMAT_VERSION;
 use raftpool_tests::account::{PASSWORD, Visitor};
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{holds, run, tell};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{Through, find_block, hashing_options, mine_until_quiet};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
-use serde_json::json;
+use serde_json::Value;
+use tempfile::TempDir;
 
-/// The recordings by name, each with its store format and its finalized command version; the previous
-/// release's comes last.
-const RECORDED: [(&str, u32, u32); 2] = [("version-3", 3, 1), (WITH_ACCOUNTS, 3, 3)];
-/// Also has the accounts key, a backup and an export.
-const WITH_ACCOUNTS: &str = "release-0.2.0";
-/// Everybody who clones has to carry them.
-const BYTES_MAX: u64 = 200 << 10;
-/// Few enough that a snapshot is in the directory.
+struct Recording {
+    name: &'static str,
+    store_format: u32,
+    finalized_version: u32,
+    contents: Contents,
+}
+
+/// Each level includes those before it.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Contents {
+    /// Shares, blocks and payouts.
+    Ledger,
+    /// Accounts with their key, incentives, a backup and an export.
+    Accounts,
+    /// Monero, a sale, and a pruned month of each coin.
+    Coins,
+}
+
+/// The previous release's comes last.
+const RECORDED: [Recording; 3] = [
+    Recording {
+        name: "version-3",
+        store_format: 3,
+        finalized_version: 1,
+        contents: Contents::Ledger,
+    },
+    Recording {
+        name: "release-0.2.0",
+        store_format: 3,
+        finalized_version: 3,
+        contents: Contents::Accounts,
+    },
+    Recording {
+        name: "release-0.3.0",
+        store_format: 3,
+        finalized_version: 11,
+        contents: Contents::Coins,
+    },
+];
+const COINS: [&str; 2] = ["xelis", "monero"];
+/// Every clone contains the recordings.
+const BYTES_MAX: u64 = 400 << 10;
+/// Few enough entries that the directory contains a snapshot.
 const STORAGE: &str = "[storage]\nsnapshot_entries = 20\nlog_entries_kept = 10\n\
                        [backup]\ndirectory = \"backups\"\nafter_payouts = false\nkeep = 1\n";
 
-fn recorded(name: &str, kind: &str) -> PathBuf {
+fn recorded(name: &str, extension: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("testdata/data-directories")
-        .join(format!("{name}.{kind}"))
+        .join(format!("{name}.{extension}"))
 }
 
-/// A node of a simulated network, which is not running.
-async fn node_in(
-    directory: &Path,
-    options: &PoolOptions,
-) -> Result<(SimulatedNetwork, NodeProcess)> {
-    let network = SimulatedNetwork::start(directory, options).await?;
-    let text = configuration::alone(options, &network.addresses, network.password_file());
-    let node = NodeProcess::new("node", directory, Vec::new())?;
-    std::fs::write(node.config_file(), text + STORAGE)?;
-    Ok((network, node))
+fn export_name(coin: &str) -> String {
+    match coin {
+        "xelis" => "export.jsonl".into(),
+        _ => format!("export-{coin}.jsonl"),
+    }
 }
 
 fn tar(arguments: &[&str], archive: &Path, directory: &Path) -> Result<()> {
     let mut command = Command::new("tar");
-    command.args(arguments).arg("--file").arg(archive);
-    command.arg("--directory").arg(directory);
-    if arguments.contains(&"--create") {
-        command.args(["data", "backups", "accounts.key", "export.jsonl"]);
-    }
+    command.arg("--file").arg(archive);
+    command.arg("--directory").arg(directory).args(arguments);
     let output = command.output().context("run tar")?;
-    let complaint = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "tar: {complaint}");
+    let errors = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "tar: {errors}");
     Ok(())
 }
 
-/// Has the previous release credit shares, find blocks, of which all but the newest are settled and paid,
-/// create accounts and incentives, and make a snapshot, a backup and an export.
-async fn record(name: &str) -> Result<()> {
+/// A copy of a recording, with a new simulated network and a node that is not running.
+async fn extract(
+    name: &str,
+    has_accounts: bool,
+) -> Result<(TempDir, SimulatedNetwork, NodeProcess)> {
     let directory = tempfile::tempdir()?;
     let options = PoolOptions {
-        has_accounts: true,
-        ..hashing_options()
+        has_accounts,
+        ..PoolOptions::default()
     };
-    let (network, node) = node_in(directory.path(), &options).await?;
-    let old = Release::Previous
-        .program()?
-        .context("no previous release")?;
-    let node = node.with_program(old.clone());
+    let network = SimulatedNetwork::start(directory.path(), &options).await?;
+    let text = configuration::alone(&options, &network.addresses, network.password_file());
+    let node = NodeProcess::new("node", directory.path(), Vec::new())?;
+    std::fs::write(node.config_file(), text + STORAGE)?;
+    let archive = recorded(name, "tar.gz");
+    tar(&["--extract", "--gzip"], &archive, directory.path())?;
+    Ok((directory, network, node))
+}
+
+/// Starts the node, and returns its address for miners.
+async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     node.start(&[]).await?;
-    let command = |words: [&str; 2], options: &[&str]| {
-        let mut command = Command::new(&old);
-        command.args(words).arg(node.config_file()).args(options);
-        let output = command.env("SUDO_USER", "operator").output()?;
-        ensure!(output.status.success(), "{output:?}");
-        Ok(output.stdout)
-    };
-    let mut visitor = Visitor::register(node.addresses().context("no API")?.api, "miner").await?;
-    let group = visitor.send("POST", "/groups", json!({"name": "cellar"}));
-    group.await?.expect(201)?;
-    command(["account", "role"], &["miner", "owner"])?;
-    let text = std::fs::read_to_string(node.config_file())?;
-    let incentives = "[settings]\nincentives.referral_bps = 1000";
-    std::fs::write(node.config_file(), text.replace("[settings]", incentives))?;
-    command(["pool", "apply"], &["--yes"])?;
-    let through = Through {
-        network: &network,
-        node: &node,
-    };
-    let stratum = wait::until("miners are served", DEADLINE, || async {
+    wait::until("miners are served", DEADLINE, || async {
         Ok(node.stratum())
     })
-    .await?;
-    for worker in ["cellar", "attic"] {
-        let mut miner = ScriptedMiner::connect(stratum, MINERS[1], worker, "x").await?;
-        for _ in 0..15 {
-            miner.mine(miner.difficulty).await?;
-        }
-    }
-    find_block(through).await?;
-    mine_until_quiet(through).await?;
-    find_block(through).await?;
-    wait::until("a snapshot is made", DEADLINE, || async {
-        let index = node.metric("raftpool_raft_snapshot_index").await?;
-        Ok((index > 0.0).then_some(()))
-    })
-    .await?;
-    command(["backup", "create"], &[])?;
-    let export = command(["ledger", "export"], &[])?;
-    std::fs::write(directory.path().join("export.jsonl"), export)?;
-    ensure!(node.stop().await, "the node ended badly");
-    std::fs::write(recorded(name, "txt"), command(["ledger", "verify"], &[])?)?;
-    // The databases' own logs are not read.
-    let options = [
-        "--create",
-        "--gzip",
-        "--sort=name",
-        "--owner=0",
-        "--group=0",
-        "--exclude=LOG",
-        "--exclude=LOG.old.*",
-    ];
-    tar(&options, &recorded(name, "tar.gz"), directory.path())
+    .await
+}
+
+fn backup_in(directory: &Path) -> Result<String> {
+    let mut backups = raftpool_store::list_backups(&directory.join("backups"))?;
+    let backup = backups.pop().context("no backup")?;
+    Ok(backup.path.display().to_string())
+}
+
+/// The coins that have a pruned segment in the output of `ledger archive`.
+fn pruned_coins(status: &Value) -> Vec<&str> {
+    let is_pruned = |coin: &&str| {
+        let mut segments = status["segments"].as_array().into_iter().flatten();
+        segments.any(|it| it["coin"] == *coin && it["stage"] == "pruned")
+    };
+    COINS.into_iter().filter(is_pruned).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> {
-    let [.., (newest, format, _)] = RECORDED;
-    ensure!(format + 1 >= FORMAT_VERSION, "a released format is missing");
-    for (name, ..) in RECORDED {
-        let archive = recorded(name, "tar.gz");
-        if std::env::var_os("UPDATE_EXPECT").is_some() && name == newest && !archive.exists() {
-            record(name).await?;
-        }
-        let size = std::fs::metadata(&archive);
-        let size = size.with_context(|| format!("{} is missing", archive.display()))?;
-        ensure!(size.len() <= BYTES_MAX, "{} bytes", size.len());
+    let [.., newest] = RECORDED;
+    let is_current = newest.store_format + 1 >= FORMAT_VERSION;
+    ensure!(is_current, "a released format is missing");
+    let previous = format!("release-{}", Release::Previous.version());
+    ensure!(newest.name == previous, "{previous} is missing");
+    if std::env::var_os("UPDATE_EXPECT").is_some() && !recorded(&previous, "tar.gz").exists() {
+        record::record(&previous).await?;
+    }
+    for Recording { name, .. } in RECORDED {
+        let size = std::fs::metadata(recorded(name, "tar.gz"));
+        let size = size.with_context(|| format!("{name} is missing"))?.len();
+        ensure!(size <= BYTES_MAX, "{name} has {size} bytes");
     }
     Ok(())
 }
 
 /// The oldest row of each list of a miner's history.
-async fn history_of(node: &NodeProcess) -> Result<Vec<serde_json::Value>> {
+async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
     let mut rows = Vec::new();
     for list in ["statement", "rewards", "payouts"] {
         let page = node
@@ -167,26 +173,36 @@ async fn history_of(node: &NodeProcess) -> Result<Vec<serde_json::Value>> {
     Ok(rows)
 }
 
+/// Waits until the node's only findings are the sections that its configuration lacks, and returns its status.
+async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Value> {
+    let expected: &[&str] = match contents {
+        Contents::Ledger | Contents::Accounts => &[],
+        Contents::Coins => &["1/gateway_unavailable", "monero/1/not_serving"],
+    };
+    let config = node.config_file().display().to_string();
+    wait::until("the node has no other findings", DEADLINE, || async {
+        let output = run(&["cluster", "status", &config, "--output=json"])?;
+        let status: Value = serde_json::from_slice(&output.stdout)?;
+        let mut findings = status["findings"].as_array().into_iter().flatten();
+        let is_expected = findings.all(|it| expected.iter().any(|key| it["key"] == *key));
+        let is_settled = output.status.success() || (!expected.is_empty() && is_expected);
+        ensure!(is_settled, "{status}");
+        Ok(Some(status))
+    })
+    .await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<()> {
-    for (name, _, finalized) in RECORDED {
-        let directory = tempfile::tempdir()?;
-        let options = PoolOptions {
-            has_accounts: name == WITH_ACCOUNTS,
-            ..PoolOptions::default()
-        };
-        let (_network, node) = node_in(directory.path(), &options).await?;
-        let archive = recorded(name, "tar.gz");
-        tar(&["--extract", "--gzip"], &archive, directory.path())?;
-        let books = std::fs::read_to_string(recorded(name, "txt"))?;
-        ensure!(node.tell(&["ledger", "verify"], &[])? == books, "{books}");
+    for recording in RECORDED {
+        let Recording { name, contents, .. } = recording;
+        let (_directory, _network, node) = extract(name, contents >= Contents::Accounts).await?;
+        let expected = std::fs::read_to_string(recorded(name, "txt"))?;
+        let verified = node.tell(&["ledger", "verify"], &[])?;
+        ensure!(verified == expected, "{name}: {verified}");
 
         // The network is another one, but that does not keep miners from working.
-        node.start(&[]).await?;
-        let stratum = wait::until("miners are served", DEADLINE, || async {
-            Ok(node.stratum())
-        })
-        .await?;
+        let stratum = serve(&node).await?;
         let totals = node.api("/api/v1/pool").await?["totals"].clone();
         let is_lived_in =
             totals["blocks"].as_u64() > Some(1) && totals["payouts"].as_u64() > Some(0);
@@ -196,22 +212,19 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
         miner.submit_fresh(3).await?;
         miner.read_answers().await?;
         ensure!(miner.accepted == 3, "{:?}", miner.refused);
-        wait::until("all is well", DEADLINE, || async {
-            let status = node.tell_json(&["cluster", "status"], &[])?;
-            ensure!(status["finalized_version"] == finalized, "{status}");
-            Ok(Some(()))
-        })
-        .await?;
+        let status = wait_until_settled(&node, contents).await?;
+        let finalized = recording.finalized_version;
+        ensure!(status["finalized_version"] == finalized, "{status}");
         let told = node.tell(&["cluster", "finalize"], &[])?;
         holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
         ensure!(
             history_of(&node).await? == history,
             "the history has changed"
         );
-        holds(
-            &node.tell(&["ledger", "archive"], &[])?,
-            "no history has been archived",
-        )?;
+        if contents < Contents::Coins {
+            let archive = node.tell(&["ledger", "archive"], &[])?;
+            holds(&archive, "no history has been archived")?;
+        }
         node.tell(&["ledger", "verify"], &["--full"])?;
         ensure!(node.stop().await, "the node ended badly");
         node.verify_books()?;
@@ -220,29 +233,24 @@ async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn accounts_backup_and_export_of_the_previous_release_are_usable() -> Result<()> {
-    let directory = tempfile::tempdir()?;
-    let options = PoolOptions {
-        has_accounts: true,
-        ..PoolOptions::default()
-    };
-    let (_network, node) = node_in(directory.path(), &options).await?;
-    let archive = recorded(WITH_ACCOUNTS, "tar.gz");
-    tar(&["--extract", "--gzip"], &archive, directory.path())?;
+async fn accounts_backup_and_export_of_every_release_with_accounts_are_usable() -> Result<()> {
+    for Recording { name, contents, .. } in RECORDED {
+        if contents < Contents::Accounts {
+            continue;
+        }
+        let (directory, _network, node) = extract(name, true).await?;
+        let export = directory.path().join(export_name("xelis"));
+        let replayed = tell(&["ledger", "replay", &export.display().to_string()])?;
+        holds(&replayed, "every balance is")?;
+        node.tell(&["backup", "verify"], &[&backup_in(directory.path())?])?;
 
-    let export = directory.path().join("export.jsonl").display().to_string();
-    holds(&tell(&["ledger", "replay", &export])?, "every balance is")?;
-    let mut backups = raftpool_store::list_backups(&directory.path().join("backups"))?;
-    let backup = backups.pop().context("no backup")?.path;
-    node.tell(&["backup", "verify"], &[&backup.display().to_string()])?;
-
-    node.start(&[]).await?;
-    let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
-    visitor.log_in("miner", PASSWORD).await?.expect(201)?;
-    holds(
-        &visitor.get("/groups").await?.expect(200)?.to_string(),
-        "cellar",
-    )?;
-    holds(&node.tell(&["account", "list"], &["--operators"])?, "owner")?;
-    holds(&node.tell(&["pool", "show"], &[])?, "referral_bps = 1000")
+        node.start(&[]).await?;
+        let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
+        visitor.log_in("miner", PASSWORD).await?.expect(201)?;
+        let groups = visitor.get("/groups").await?.expect(200)?;
+        holds(&groups.to_string(), "cellar")?;
+        holds(&node.tell(&["account", "list"], &["--operators"])?, "owner")?;
+        holds(&node.tell(&["pool", "show"], &[])?, "referral_bps = 1000")?;
+    }
+    Ok(())
 }
