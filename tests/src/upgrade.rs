@@ -1,22 +1,26 @@
-//! Upgrades: the binaries of earlier releases, the script that puts a new one in place, and miners
-//! that watch how long they are without a job.
+//! Upgrades: the binaries and fixtures of earlier releases, the script that installs a new binary, and
+//! miners that watch their jobs meanwhile.
 
+use std::collections::BTreeMap;
+use std::io::{Read, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
 use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use crate::cluster::{ClusterPool, Member};
-use crate::environment;
 use crate::miner::ScriptedMiner;
-use crate::processes::{MINERS, executable};
+use crate::processes::{DEADLINE, MINERS, executable};
+use crate::{environment, wait};
 
 /// An earlier release, whose binary `ops/setup/previous-release.sh` builds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -92,7 +96,65 @@ impl Release {
         environment::skip(&format!("commit {commit} is not in this clone")).map(|()| None)
     }
 
-    fn commit(self) -> Result<&'static str> {
+    /// Whether `UPDATE_EXPECT` is set and a fixture is missing. One that exists is never replaced.
+    pub fn is_to_be_recorded(self, name: &str) -> bool {
+        std::env::var_os("UPDATE_EXPECT").is_some() && !self.fixture(name).exists()
+    }
+
+    /// Its binary, if a fixture [is to be recorded](Self::is_to_be_recorded).
+    ///
+    /// # Errors
+    /// When the binary is needed and missing.
+    pub fn program_to_record(self, name: &str) -> Result<Option<PathBuf>> {
+        if !self.is_to_be_recorded(name) {
+            return Ok(None);
+        }
+        self.program()?
+            .context("recording needs the binary")
+            .map(Some)
+    }
+
+    /// The content of a fixture, decompressed if its name ends in `.gz`.
+    ///
+    /// # Errors
+    /// When it cannot be read.
+    pub fn read_fixture(self, name: &str) -> Result<Vec<u8>> {
+        let file = self.fixture(name);
+        let bytes = std::fs::read(&file)
+            .with_context(|| format!("read {}; UPDATE_EXPECT=1 records it", file.display()))?;
+        if !name.ends_with(".gz") {
+            return Ok(bytes);
+        }
+        let mut content = Vec::new();
+        GzDecoder::new(bytes.as_slice()).read_to_end(&mut content)?;
+        Ok(content)
+    }
+
+    /// Writes a fixture, compressed if its name ends in `.gz`.
+    ///
+    /// # Errors
+    /// When it cannot be written.
+    pub fn write_fixture(self, name: &str, content: &[u8]) -> Result<()> {
+        std::fs::create_dir_all(self.fixture(""))?;
+        let mut file = std::fs::File::create(self.fixture(name))?;
+        if !name.ends_with(".gz") {
+            return Ok(file.write_all(content)?);
+        }
+        let mut encoder = GzEncoder::new(file, Compression::best());
+        encoder.write_all(content)?;
+        Ok(encoder.try_finish()?)
+    }
+
+    fn fixture(self, name: &str) -> PathBuf {
+        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/released");
+        released.join(self.version()).join(name)
+    }
+
+    /// The hash of its commit.
+    ///
+    /// # Errors
+    /// When the lists of releases lack it.
+    pub fn commit(self) -> Result<&'static str> {
         let lists = [
             include_str!("../earlier-releases"),
             include_str!("../previous-release"),
@@ -103,6 +165,25 @@ impl Release {
             .nth(self as usize);
         commit.with_context(|| format!("no commit is named for {self:?}"))
     }
+}
+
+/// Runs a command of a released CLI, such as `pool apply --yes`, and returns what it printed. The
+/// configuration file is inserted after the first two words.
+///
+/// # Errors
+/// When it does not succeed, with all of its output.
+pub fn tell_with(program: &Path, command: &str, config: &Path) -> Result<String> {
+    let words: Vec<&str> = command.split(' ').collect();
+    let (name, options) = words.split_at_checked(2).context("expected two words")?;
+    let output = Command::new(program)
+        .args(name)
+        .arg(config)
+        .args(options)
+        .env("SUDO_USER", "operator")
+        .stdin(Stdio::null())
+        .output()?;
+    ensure!(output.status.success(), "{command}: {output:?}");
+    Ok(String::from_utf8(output.stdout)?)
 }
 
 /// Small files to install for an earlier release and this one. The upgrade script hashes every file
@@ -201,7 +282,20 @@ pub fn script(pool: &ClusterPool, binary: &Path) -> Result<Command> {
 /// When the script cannot be run, or a node does not end or come up as it should.
 pub async fn run_script(
     pool: &ClusterPool,
+    command: Command,
+    between: impl AsyncFnMut(&Member) -> Result<()>,
+) -> Result<Output> {
+    run_script_with(pool, command, async |_| Ok(()), between).await
+}
+
+/// As [`run_script`]. `while_stopped` runs between a node's stop and its start, while the script waits.
+///
+/// # Errors
+/// As [`run_script`].
+pub async fn run_script_with(
+    pool: &ClusterPool,
     mut command: Command,
+    mut while_stopped: impl AsyncFnMut(&Member) -> Result<()>,
     mut between: impl AsyncFnMut(&Member) -> Result<()>,
 ) -> Result<Output> {
     let mut script = tokio::task::spawn_blocking(move || command.output());
@@ -216,6 +310,7 @@ pub async fn run_script(
             if asked.exists() {
                 let name = member.process.name();
                 ensure!(member.process.stop().await, "{name} ended badly");
+                while_stopped(&member).await?;
                 member.process.start(&[]).await?;
                 std::fs::remove_file(asked)?;
                 between(&member).await?;
@@ -224,91 +319,88 @@ pub async fn run_script(
     }
 }
 
-/// How long a miner was without a job.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Longest {
-    /// From the end of a connection until the first job of the next one.
-    pub without_job: Duration,
-    /// From one job to the next, whatever lay between.
-    pub between_jobs: Duration,
-    /// Connections that ended.
-    pub breaks: u32,
+/// What a miner has seen of its node.
+#[derive(Debug, Clone, Copy, Default)]
+struct Seen {
+    is_connected: bool,
+    templates: u64,
+    disconnects: u64,
 }
 
-/// Miners that have one connection each, go to the next node when it ends, and do nothing but wait for
-/// jobs.
+/// One miner for each node, which only waits for jobs, and reconnects to the same node.
 pub struct JobWatch {
-    stop: watch::Sender<bool>,
-    miners: JoinSet<Longest>,
+    /// By node: what its miner sees now, and its disconnects that a stop accounts for.
+    miners: BTreeMap<u64, (watch::Receiver<Seen>, u64)>,
+    _tasks: JoinSet<Result<()>>,
 }
-
-/// Longest wait for a connection with its first job before the next node is tried.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl JobWatch {
-    /// Starts so many miners.
-    pub fn start(pool: &Arc<ClusterPool>, miners: usize) -> Self {
-        let (stop, stopped) = watch::channel(false);
-        let mut set = JoinSet::new();
-        for number in 0..miners {
-            set.spawn(watch_jobs(pool.clone(), number, stopped.clone()));
+    /// Connects the miners. The chain must be advancing.
+    ///
+    /// # Errors
+    /// When a miner gets no jobs.
+    pub async fn start(pool: &ClusterPool) -> Result<Self> {
+        let (mut miners, mut tasks) = (BTreeMap::new(), JoinSet::new());
+        for member in pool.members() {
+            let (sender, seen) = watch::channel(Seen::default());
+            miners.insert(member.id, (seen, 0));
+            tasks.spawn(watch_jobs(member, sender));
         }
-        Self { stop, miners: set }
+        let mut watch = Self {
+            miners,
+            _tasks: tasks,
+        };
+        watch.check(None).await?;
+        Ok(watch)
     }
 
-    /// Ends them, and says what each has seen at worst.
-    pub async fn stop(mut self) -> Vec<Longest> {
-        self.stop.send_replace(true);
-        let mut all = Vec::new();
-        while let Some(longest) = self.miners.join_next().await {
-            all.extend(longest.ok());
+    /// Checks that every node except `stopped` sends its miner new templates, and has not
+    /// disconnected it since that node's own last stop.
+    ///
+    /// # Errors
+    /// When one does not, or the miner of `stopped` was not connected to it.
+    pub async fn check(&mut self, stopped: Option<u64>) -> Result<()> {
+        for (id, (seen, expected)) in &mut self.miners {
+            let before = *seen.borrow();
+            let is_stopped = stopped == Some(*id);
+            // The first template may have been on its way already.
+            let reached = seen.wait_for(|now| match is_stopped {
+                true => !now.is_connected,
+                false => now.templates >= before.templates + 2,
+            });
+            let now = *tokio::time::timeout(DEADLINE, reached)
+                .await
+                .with_context(|| format!("the miner of node {id} is stuck at {before:?}"))??;
+            ensure!(
+                (now.disconnects > *expected) == is_stopped,
+                "the miner of node {id} saw {now:?} while {stopped:?} was stopped"
+            );
+            *expected = now.disconnects;
         }
-        all
+        Ok(())
     }
 }
 
-async fn watch_jobs(
-    pool: Arc<ClusterPool>,
-    number: usize,
-    stopped: watch::Receiver<bool>,
-) -> Longest {
-    let mut longest = Longest::default();
-    let (mut ended_at, mut job_at) = (None::<Instant>, None::<Instant>);
-    let mut next = number;
-    while !*stopped.borrow() {
-        next += 1;
-        let members = pool.members();
-        let node = members[next % members.len()].process.stratum();
-        let Some(node) = node else {
-            // Not even listening: a miner's list has more.
-            tokio::task::yield_now().await;
-            continue;
-        };
-        let worker = format!("watch{number}");
-        let connect = ScriptedMiner::connect(node, MINERS[0], &worker, "x");
-        let connected = tokio::time::timeout(CONNECT_TIMEOUT, connect).await;
-        let Ok(Ok(mut miner)) = connected else {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-            continue;
-        };
-        let now = Instant::now();
-        if let Some(ended_at) = ended_at {
-            longest.without_job = longest.without_job.max(now - ended_at);
-            longest.breaks += 1;
-        }
-        job_at.get_or_insert(now);
-        while !*stopped.borrow() {
-            match miner.read_within(Duration::from_millis(50)).await {
-                Ok(Some(message)) if message["method"] == "mining.notify" => {
-                    let now = Instant::now();
-                    let before = job_at.replace(now).unwrap_or(now);
-                    longest.between_jobs = longest.between_jobs.max(now - before);
-                }
-                Ok(_) => {}
-                Err(_) => break,
+async fn watch_jobs(member: Arc<Member>, seen: watch::Sender<Seen>) -> Result<()> {
+    loop {
+        let mut miner = wait::until("the node serves miners", Duration::MAX, || async {
+            let node = member.process.stratum().context("no listener")?;
+            let miner = ScriptedMiner::connect(node, MINERS[0], "watch", "x");
+            miner.await.map(Some)
+        })
+        .await?;
+        seen.send_modify(|seen| seen.is_connected = true);
+        let work_hash = |miner: &ScriptedMiner| miner.job.as_ref().map(|job| job[2].clone());
+        let mut previous = work_hash(&miner);
+        while miner.read_within(DEADLINE).await.is_ok() {
+            if work_hash(&miner) != previous {
+                previous = work_hash(&miner);
+                seen.send_modify(|seen| seen.templates += 1);
             }
         }
-        ended_at = Some(Instant::now());
+        seen.send_modify(|seen| {
+            seen.is_connected = false;
+            seen.disconnects += 1;
+        });
     }
-    longest
 }

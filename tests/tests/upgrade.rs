@@ -1,6 +1,9 @@
 //! From earlier releases to this one while miners work: nodes of both programs beside each other,
 //! the way back, and what may be used only when no node is old any more.
+//!
+//! Every test that runs a released binary is in this module, which only `make test-full` runs.
 
+mod cli;
 mod incentives;
 
 use std::path::Path;
@@ -15,26 +18,22 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Mem
 use raftpool_tests::command::holds;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, executable};
-use raftpool_tests::upgrade::{Installable, JobWatch, Longest, Release, run_script, script};
+use raftpool_tests::upgrade::{Installable, JobWatch, Release, run_script_with, script};
 use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
+
+use crate::released::paid_twice::PaidTwice;
 
 /// New jobs come this often.
 const BLOCK_EVERY_MS: u64 = 200;
 /// While no block is found, a miner that hears nothing for so long has the newest job.
 const JOB_PAUSE: Duration = Duration::from_millis(200);
-/// Longest time that a miner may be without a job: what it notices as no more than a hiccup.
-const WITHOUT_JOB_MAX: Duration = Duration::from_secs(1);
-/// Longest time between two jobs of a miner: no node may hand out old work for long. Longer than it has
-/// to be, because all processes share few cores.
-const BETWEEN_JOBS_MAX: Duration = Duration::from_secs(3);
 
-/// Three nodes of an earlier release, miners that send shares, and miners that only look at jobs.
+/// Three nodes of an earlier release, and miners that send shares.
 struct Scene {
     release: Release,
     pool: Arc<ClusterPool>,
     load: Load,
-    watch: JobWatch,
 }
 
 impl Scene {
@@ -57,12 +56,10 @@ impl Scene {
             habit: Habit::Wandering,
         };
         let load = Load::start(&pool, &options, 11);
-        let watch = JobWatch::start(&pool, 6);
         let scene = Self {
             release,
             pool,
             load,
-            watch,
         };
         scene.is_mined().await?;
         Ok(scene)
@@ -105,6 +102,7 @@ impl Scene {
     }
 
     /// Puts a binary on every node with the upgrade script, which must restart the leader last.
+    /// While a node is stopped, the miners of the others must stay connected and get new jobs.
     /// `between` gets each restarted node and one that is still waiting.
     async fn roll_out(
         &self,
@@ -114,7 +112,10 @@ impl Scene {
         let pool = &self.pool;
         let leader = pool.leader().await?;
         let mut waiting: Vec<u64> = (1..=3).collect();
-        let output = run_script(pool, script(pool, program)?, async |member| {
+        let mut watch = JobWatch::start(pool).await?;
+        let while_stopped = async |member: &Member| watch.check(Some(member.id)).await;
+        let command = script(pool, program)?;
+        let output = run_script_with(pool, command, while_stopped, async |member| {
             waiting.retain(|id| *id != member.id);
             self.is_mined().await?;
             waiting.first().map_or(Ok(()), |id| between(member, *id))
@@ -127,23 +128,7 @@ impl Scene {
         let last = said.lines().rfind(|line| line.contains("restarting"));
         holds(last.unwrap_or_default(), &format!("node {leader}:"))?;
         ensure!(waiting.is_empty(), "nodes {waiting:?} were never restarted");
-        Ok(())
-    }
-
-    /// Checks that nothing was lost, and that the miners had jobs through all restarts.
-    async fn nobody_was_without_a_job(self) -> Result<()> {
-        let longest = self.nothing_is_lost().await?;
-        println!("the miners that watch their jobs: {longest:#?}");
-        ensure!(longest.len() == 6 && longest.iter().all(|each| each.breaks > 0));
-        for each in longest {
-            ensure!(
-                each.without_job <= WITHOUT_JOB_MAX,
-                "a miner had no job for {:?}, {WITHOUT_JOB_MAX:?} are allowed",
-                each.without_job
-            );
-            ensure!(each.between_jobs <= BETWEEN_JOBS_MAX, "{each:?}");
-        }
-        Ok(())
+        watch.check(None).await
     }
 
     /// Checks on every node, whoever leads, that a refusal by the books reaches whoever asked.
@@ -176,12 +161,9 @@ impl Scene {
 
     /// Ends the miners and checks that nothing of theirs was lost, and that all nodes have the same
     /// books.
-    async fn nothing_is_lost(self) -> Result<Vec<Longest>> {
+    async fn nothing_is_lost(self) -> Result<()> {
         self.is_mined().await?;
-        let Self {
-            pool, load, watch, ..
-        } = self;
-        let longest = watch.stop().await;
+        let Self { pool, load, .. } = self;
         let told = load.stop_and_compare(&pool.members()).await?;
         ensure!(told.accepted > 100, "{told:?}");
         pool.network
@@ -196,7 +178,7 @@ impl Scene {
             );
             member.process.verify_books()?;
         }
-        Ok(longest)
+        Ok(())
     }
 }
 
@@ -244,7 +226,7 @@ impl Pair {
             "node {}: a share that is not in the books was accepted",
             self.node
         );
-        // The wording of the earlier releases, and that of this one.
+        // The wording of 0.1.0 and 0.2.0, and that of later versions.
         let reasons = ["books refused", "ledger rejected"]
             .map(|text| format!("the pool's {text} the share: scheme solo is not offered"));
         let is_expected = |told: &String| reasons.iter().any(|reason| told.contains(reason));
@@ -282,11 +264,20 @@ async fn run_with(pool: &ClusterPool, member: &Member, program: &Path) -> Result
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    let Some(old) = Release::Previous.program()? else {
+    upgrade_and_roll_back(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_from_the_second_release_and_back_loses_no_share_and_no_job() -> Result<()> {
+    upgrade_and_roll_back(Release::Second).await
+}
+
+async fn upgrade_and_roll_back(release: Release) -> Result<()> {
+    let Some(old) = release.program()? else {
         return Ok(());
     };
     let files = Installable::launchers(&old)?;
-    let scene = Scene::start(Release::Previous, &files.old).await?;
+    let scene = Scene::start(release, &files.old).await?;
     let builds = async || -> Result<Vec<Value>> {
         let status = scene.pool.wait_healthy(HEALING_DEADLINE).await?.status;
         let nodes = status["nodes"].as_array().context("nodes")?.iter();
@@ -298,7 +289,7 @@ async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job
     ensure!(upgraded == [env!("CARGO_PKG_VERSION"); 3] && upgraded != before);
     scene.roll_out(&files.old, |_, _| Ok(())).await?;
     ensure!(builds().await? == before);
-    scene.nobody_was_without_a_job().await
+    scene.nothing_is_lost().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -345,12 +336,17 @@ async fn an_upgrade_from_the_first_release_loses_nothing_and_is_finalized_when_n
     late.process.kill().await;
     pool.forget(late.id);
 
-    scene.nobody_was_without_a_job().await
+    scene.nothing_is_lost().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_second_release_and_this_one_work_under_either_leader() -> Result<()> {
+    mixed_cluster(Release::Second).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -405,8 +401,7 @@ async fn mixed_cluster(release: Release) -> Result<()> {
 
     run_with(&pool, &early, &files.old).await?;
     scene.is_mined().await?;
-    scene.nothing_is_lost().await?;
-    Ok(())
+    scene.nothing_is_lost().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -462,20 +457,9 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_that_is_founded_uses_the_newest_version_at_once() -> Result<()> {
-    let pool = ClusterPool::start(ClusterOptions {
-        is_plain: true,
-        ..ClusterOptions::default()
-    })
-    .await?;
-    let status = pool.wait_healthy(HEALING_DEADLINE).await?.status;
-    ensure!(
-        status["finalized_version"] == json!(COMMAND_VERSION),
-        "{status}"
-    );
-    let told = pool
-        .member(3)?
-        .process
-        .tell(&["cluster", "finalize"], &[])?;
-    holds(&told, &format!("version {COMMAND_VERSION} is finalized"))
+async fn a_ledger_in_which_the_second_release_paid_twice_is_repaired() -> Result<()> {
+    let Some(old) = Release::Second.program()? else {
+        return Ok(());
+    };
+    PaidTwice::live(&old).await?.repair().await
 }

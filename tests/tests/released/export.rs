@@ -1,44 +1,116 @@
-//! Exports of the books between this command line and that of release 0.1.0.
+//! Ledger exports that the releases wrote.
 
 use std::fs;
-use std::process::Command;
+use std::path::Path;
 
-use anyhow::{Result, ensure};
-use raftpool_tests::command::{holds, tell};
-use raftpool_tests::processes::Pool;
-use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
-use raftpool_tests::upgrade::Release;
-use serde_json::json;
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::command::{holds, refusal, tell};
+use raftpool_tests::configuration;
+use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::{DEADLINE, Pool};
+use raftpool_tests::story::{Through, find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::upgrade::{Release, tell_with};
+use raftpool_tests::wait;
+use serde_json::{Value, json};
+
+use super::admin::check_fields;
+
+const PLAIN: &str = "export.jsonl";
+const TABLE: &str = "export.csv";
+/// Of a pool with incentives, which 0.1.0 does not have.
+const INCENTIVES: &str = "export-incentives.jsonl";
+
+/// Finds a block and pays it out.
+pub(crate) async fn fill_ledger(pool: Through<'_>) -> Result<()> {
+    let blocks = json!({"count": 2});
+    pool.network.control("produce_blocks", blocks).await?;
+    wait::until("miners are served", DEADLINE, || async {
+        Ok(pool.node.stratum())
+    })
+    .await?;
+    find_block(pool).await?;
+    mine_until_quiet(pool).await
+}
+
+async fn record(release: Release, program: &Path) -> Result<()> {
+    let (directory, options) = (tempfile::tempdir()?, hashing_options());
+    let network = &SimulatedNetwork::start(directory.path(), &options).await?;
+    let node =
+        &NodeProcess::new("node", directory.path(), Vec::new())?.with_program(program.into());
+    let config = configuration::alone(&options, &network.addresses, network.password_file());
+    fs::write(node.config_file(), &config)?;
+    node.start(&[]).await?;
+    fill_ledger(Through { network, node }).await?;
+    let run = |command| tell_with(program, command, &node.config_file());
+    let plain = run("ledger export")?;
+    release.write_fixture(TABLE, run("ledger export --format=csv")?.as_bytes())?;
+    if release != Release::First {
+        let incentives = "[settings]\nincentives.referral_bps = 1000";
+        fs::write(node.config_file(), config.replace("[settings]", incentives))?;
+        run("pool apply --yes")?;
+        release.write_fixture(INCENTIVES, run("ledger export")?.as_bytes())?;
+    }
+    release.write_fixture(PLAIN, plain.as_bytes())
+}
+
+fn read(release: Release, name: &str) -> Result<String> {
+    Ok(String::from_utf8(release.read_fixture(name)?)?)
+}
+
+fn rows(export: &str) -> Result<Vec<Value>> {
+    let rows = export.lines().map(serde_json::from_str);
+    Ok(rows.collect::<Result<_, _>>()?)
+}
+
+/// The export replays, and does not without one of its entries.
+fn check_replay(export: &str, file: &Path) -> Result<()> {
+    let replay = ["ledger", "replay", &file.display().to_string()];
+    fs::write(file, export)?;
+    holds(&tell(&replay)?, "every balance is")?;
+    let mut lines = export.lines();
+    let payout = lines.find(|line| line.contains("\"payout_confirmed\""));
+    let payout = format!("{}\n", payout.context("there is no payout")?);
+    fs::write(file, export.replace(&payout, ""))?;
+    refusal(&replay).map(drop)
+}
+
+/// Every current row is of a kind that the release wrote, and has that kind's fields.
+fn check_readable(current: &str, released: &str) -> Result<()> {
+    let (current, released) = (rows(current)?, rows(released)?);
+    ensure!(current[0]["format"] == released[0]["format"]);
+    for row in &current {
+        let is_like =
+            |other: &&Value| (&other["row"], &other["kind"]) == (&row["row"], &row["kind"]);
+        let like = released.iter().find(is_like);
+        let mut like = like.with_context(|| format!("unknown row {row}"))?.clone();
+        // Which accounts change differs from row to row.
+        if let Some(amounts) = like.get_mut("amounts") {
+            *amounts = json!({});
+        }
+        check_fields(&like, row).with_context(|| row.to_string())?;
+    }
+    Ok(())
+}
 
 #[tokio::test(flavor = "multi_thread")]
-async fn both_command_lines_write_and_replay_the_same_export_until_there_are_incentives()
--> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+async fn the_exports_of_every_release_replay_and_a_current_one_has_their_format() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
-    find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
-    let released = |words: &[&str]| {
-        let output = Command::new(&old).arg("ledger").args(words).output()?;
-        anyhow::Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
-    };
-    let export = |format| pool.node.tell(&["ledger", "export"], &[format]);
-    let config = pool.config_file().display().to_string();
-    let file = pool.directory().join("books.jsonl").display().to_string();
-
-    let table = export("--format=csv")?;
-    holds(&table, "payout_confirmed")?;
-    ensure!(table == released(&["export", &config, "--format=csv"])?);
-    for text in [export("--format=json")?, released(&["export", &config])?] {
-        fs::write(&file, text)?;
-        holds(&tell(&["ledger", "replay", &file])?, "every balance is")?;
-        holds(&released(&["replay", &file])?, "every balance is")?;
+    fill_ledger((&pool).into()).await?;
+    let current = pool.node.tell(&["ledger", "export"], &[])?;
+    let table = pool.node.tell(&["ledger", "export"], &["--format=csv"])?;
+    let file = pool.directory().join(PLAIN);
+    for release in Release::ALL {
+        if let Some(program) = release.program_to_record(PLAIN)? {
+            record(release, &program).await?;
+        }
+        let plain = read(release, PLAIN)?;
+        check_replay(&plain, &file).context(release.version())?;
+        if release != Release::First {
+            check_replay(&read(release, INCENTIVES)?, &file).context(release.version())?;
+        }
+        check_readable(&current, &plain).context(release.version())?;
+        ensure!(table.lines().next() == read(release, TABLE)?.lines().next());
     }
-
-    pool.node.apply("incentives.referral_bps = 1000")?;
-    fs::write(&file, export("--format=json")?)?;
-    holds(&tell(&["ledger", "replay", &file])?, "every balance is")?;
-    holds(&released(&["replay", &file])?, "has format 3")
+    Ok(())
 }

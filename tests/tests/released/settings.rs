@@ -1,88 +1,194 @@
-//! Settings between a command line and a node of which one is of an earlier release.
+//! The admin socket between a CLI and a node, of which one is of an earlier release.
+//!
+//! The functions that run a released binary record the fixtures, and are the live tests in `upgrade`.
 
 use std::fs;
-use std::process::Command;
+use std::path::Path;
 
-use anyhow::{Result, ensure};
-use raftpool_tests::command::holds;
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::command::{holds, run};
+use raftpool_tests::configuration;
+use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{Pool, PoolOptions};
-use raftpool_tests::upgrade::Release;
+use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::upgrade::{Release, tell_with};
+use raftpool_tests::wait;
 
+use super::admin::{Exchange, Exchanges, check_fields, send};
+
+const CLI_FIXTURE: &str = "admin-released-cli.json";
+const NODE_FIXTURE: &str = "admin-released-node.json";
+/// Settings that 0.1.0 does not know.
 const NEWER: [&str; 3] = [
     "registration = \"closed\"",
     "payout_two_approvals = true",
     "incentives.referral_bps = 1000",
 ];
+const CHANGE: &str = "solo_fee_bps = 77";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_released_command_line_works_beside_newer_settings_and_leaves_them() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+/// A current node with the newer settings, and its configuration before they were added.
+async fn start_current_node() -> Result<(Pool, String)> {
     let pool = Pool::start(PoolOptions::default()).await?;
-    let text = fs::read_to_string(pool.config_file())?;
-    let file = pool.config_file().with_file_name("released.toml");
-    fs::write(
-        &file,
-        text.replace("[settings]", "[settings]\nsolo_fee_bps = 77"),
-    )?;
+    let config = fs::read_to_string(pool.config_file())?;
     pool.node.apply(&NEWER.join("\n"))?;
-    for (words, expected) in [
-        ("pool show", "settings.solo_fee_bps = 100"),
-        ("pool apply --yes", "are in force since"),
-        ("pool apply --yes", "nothing to change"),
-        ("pool history", "+ settings.solo_fee_bps = 77"),
-        ("pool accounts", "bonus"),
-        ("payout status", "payees at a time"),
-    ] {
-        let mut command = Command::new(&old);
-        let output = command.args(words.split(' ')).arg(&file).output()?;
-        ensure!(output.status.success(), "{words}: {output:?}");
-        holds(&String::from_utf8(output.stdout)?, expected)?;
-    }
+    wait_until_healthy(&pool.node).await?;
+    Ok((pool, config))
+}
+
+async fn wait_until_healthy(node: &NodeProcess) -> Result<()> {
+    wait::until("the node is healthy", DEADLINE, || async {
+        node.tell(&["cluster", "status"], &[]).map(|_| Some(()))
+    })
+    .await
+}
+
+fn check_change_kept_newer_settings(pool: &Pool) -> Result<()> {
     let shown = pool.node.tell(&["pool", "show"], &[])?;
+    holds(&shown, CHANGE)?;
     NEWER.iter().try_for_each(|line| holds(&shown, line))
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_released_node_is_given_the_settings_that_it_knows() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
+/// Runs the released CLI against a current node, and returns the exchanges.
+pub(crate) async fn operate_current_node(release: Release, cli: &Path) -> Result<Vec<Exchange>> {
+    let (pool, mut config) = start_current_node().await?;
+    if release != Release::First {
+        config = fs::read_to_string(pool.config_file())?;
+    }
+    let proxy = pool.directory().join("proxy");
+    let exchanges = Exchanges::record(&proxy.join("data"), &pool.directory().join("data"))?;
+    let file = proxy.join("pool.toml");
+    let config = config.replace("[settings]", &format!("[settings]\n{CHANGE}"));
+    fs::write(&file, config)?;
+    let shown = match release {
+        Release::First => "settings.solo_fee_bps = 100",
+        _ => NEWER[1],
     };
-    let pool = Pool::start(PoolOptions::default()).await?;
-    pool.node.kill().await;
+    let (applied, payees) = match release {
+        Release::First | Release::Second => ("are in force since", "payees at a time"),
+        _ => ("applied the settings", "payees per payout"),
+    };
+    for (command, expected) in [
+        ("pool show", shown),
+        ("pool apply --yes", applied),
+        ("pool apply --yes", "nothing to change"),
+        ("pool history", "+ settings.solo_fee_bps = 77"),
+        ("pool accounts", "bonus"),
+        ("cluster status", env!("CARGO_PKG_VERSION")),
+        ("payout status", payees),
+        ("ledger verify", "every invariant holds"),
+    ] {
+        holds(&tell_with(cli, command, &file)?, expected)?;
+    }
+    check_change_kept_newer_settings(&pool)?;
+    Ok(exchanges.take())
+}
+
+/// Runs the current CLI against a released node, and returns the exchanges.
+pub(crate) async fn operate_released_node(
+    release: Release,
+    program: &Path,
+) -> Result<Vec<Exchange>> {
     let directory = tempfile::tempdir()?;
-    let node = NodeProcess::new("released", directory.path(), Vec::new())?;
-    let node = node.with_program(old);
-    fs::copy(pool.config_file(), node.config_file())?;
+    let network = SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?;
+    let node = configure(directory.path(), &network)?.with_program(program.to_owned());
     node.start(&[]).await?;
-    holds(&node.apply("solo_fee_bps = 77")?, "applied the settings")?;
-    ensure!(node.apply(NEWER[2]).is_err());
-    let refused = node.refusal(&["pool", "apply"], &["--yes"])?;
-    holds(&refused, "does not support settings.incentives")
+    wait_until_healthy(&node).await?;
+    let proxy = directory.path().join("proxy");
+    let exchanges = Exchanges::record(&proxy.join("data"), &directory.path().join("data"))?;
+    run_current_cli(release, &configure(&proxy, &network)?)?;
+    Ok(exchanges.take())
+}
+
+fn configure(directory: &Path, network: &SimulatedNetwork) -> Result<NodeProcess> {
+    let options = PoolOptions::default();
+    let config = configuration::alone(&options, &network.addresses, network.password_file());
+    let node = NodeProcess::new("released", directory, Vec::new())?;
+    fs::write(node.config_file(), config)?;
+    Ok(node)
+}
+
+fn run_current_cli(release: Release, node: &NodeProcess) -> Result<()> {
+    holds(&node.apply(CHANGE)?, "applied the settings")?;
+    for (command, expected) in [
+        (["pool", "show"], CHANGE),
+        (["pool", "history"], "+ settings.solo_fee_bps = 77"),
+        (["payout", "status"], "payees per payout"),
+        (["ledger", "verify"], "every invariant holds"),
+    ] {
+        holds(&node.tell(&command, &[])?, expected)?;
+    }
+    let config = node.config_file().display().to_string();
+    let status = run(&["cluster", "status", &config])?;
+    ensure!(status.status.success(), "{status:?}");
+    let applied = node.apply(NEWER[2]);
+    if release != Release::First {
+        return holds(&applied?, "applied the settings");
+    }
+    ensure!(applied.is_err());
+    let rejection = node.refusal(&["pool", "apply"], &["--yes"])?;
+    holds(&rejection, "does not support settings.incentives")
+}
+
+async fn fixture(
+    release: Release,
+    name: &str,
+    record: impl AsyncFnOnce(Release, &Path) -> Result<Vec<Exchange>>,
+) -> Result<Vec<Exchange>> {
+    if let Some(program) = release.program_to_record(name)? {
+        let exchanges = record(release, &program).await?;
+        release.write_fixture(name, &serde_json::to_vec_pretty(&exchanges)?)?;
+    }
+    Ok(serde_json::from_slice(&release.read_fixture(name)?)?)
+}
+
+async fn replay_released_cli(release: Release) -> Result<()> {
+    let exchanges = fixture(release, CLI_FIXTURE, operate_current_node).await?;
+    let (pool, _) = start_current_node().await?;
+    let mut compared_settings = 0;
+    for Exchange { request, response } in exchanges {
+        let current = send(&pool.directory().join("data"), &request).await?;
+        ensure!(
+            current.status == response.status,
+            "{request:?}: {current:?}"
+        );
+        check_fields(&response.body, &current.body).context(request.target.clone())?;
+        let settings = response.body["settings"].as_object();
+        let Some(settings) = settings.filter(|_| request.target.starts_with("/admin/")) else {
+            continue;
+        };
+        let mut current = current.body["settings"].as_object().cloned();
+        // Only 0.1.0 rejects settings that it does not know.
+        if let Some(current) = current.as_mut().filter(|_| release != Release::First) {
+            current.retain(|name, _| settings.contains_key(name));
+        }
+        ensure!(current.as_ref() == Some(settings), "{current:?}");
+        compared_settings += 1;
+    }
+    ensure!(compared_settings > 0, "no response has settings");
+    check_change_kept_newer_settings(&pool)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_previous_command_line_operates_a_new_node() -> Result<()> {
-    let Some(old) = Release::Second.program()? else {
-        return Ok(());
-    };
-    let pool = Pool::start(PoolOptions::default()).await?;
-    pool.node.apply(&NEWER.join("\n"))?;
-    for (words, expected) in [
-        ("pool show", NEWER[1]),
-        ("pool apply --yes", "nothing to change"),
-        ("cluster status", env!("CARGO_PKG_VERSION")),
-        ("payout status", "payees at a time"),
-        ("ledger verify", "every invariant holds"),
-    ] {
-        let mut command = Command::new(&old);
-        let output = command
-            .args(words.split(' '))
-            .arg(pool.config_file())
-            .output()?;
-        holds(&String::from_utf8(output.stdout)?, expected)?;
+async fn a_node_serves_the_recorded_requests_of_every_released_cli() -> Result<()> {
+    for release in Release::ALL {
+        let result = replay_released_cli(release).await;
+        result.context(release.version())?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_cli_works_with_the_recorded_responses_of_every_released_node() -> Result<()> {
+    let root = tempfile::tempdir()?;
+    let network = SimulatedNetwork::start(root.path(), &PoolOptions::default()).await?;
+    for release in Release::ALL {
+        let recorded = fixture(release, NODE_FIXTURE, operate_released_node).await?;
+        let directory = root.path().join(release.version());
+        let exchanges = Exchanges::serve(&directory.join("data"), recorded)?;
+        run_current_cli(release, &configure(&directory, &network)?).context(release.version())?;
+        let mut unsent = exchanges.take();
+        unsent.retain(|exchange| exchange.request.method != "GET");
+        ensure!(unsent.is_empty(), "{unsent:?}");
     }
     Ok(())
 }

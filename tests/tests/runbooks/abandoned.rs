@@ -1,20 +1,19 @@
 //! Payouts that do not execute, that execute late, and whose nonce somebody else takes.
 
+use std::path::Path;
+
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::holds;
-use raftpool_tests::configuration;
-use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, MINERS, executable};
+use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::story::{
     Through, atomic, find_block, hashing_options, mine_until, mine_until_quiet,
 };
-use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 use super::{alarm, check_paid_exactly, follow, hold_next_payout, start};
+use crate::released::paid_twice::PaidTwice;
 
 const ABANDON: &str = "If the payout is signed";
 
@@ -34,44 +33,45 @@ async fn a_payout_abandoned_while_pending_is_charged_when_it_executes() -> Resul
     Ok(())
 }
 
-/// The previous release pays twice by its own manual; this one takes over its data directory.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_in_which_the_previous_release_paid_twice_is_repaired() -> Result<()> {
-    let Some(previous) = Release::Second.program()? else {
-        return Ok(());
-    };
-    let (directory, options) = (tempfile::tempdir()?, hashing_options());
-    let network = &SimulatedNetwork::start(directory.path(), &options).await?;
-    let node = |program| {
-        anyhow::Ok(NodeProcess::new("node", directory.path(), Vec::new())?.with_program(program))
-    };
-    let (old, new) = (&node(previous)?, &node(executable()?)?);
-    let text = configuration::alone(&options, &network.addresses, network.password_file());
-    std::fs::write(old.config_file(), text)?;
-    old.start(&[]).await?;
-    pay_twice(Through { network, node: old }).await?;
-    ensure!(old.stop().await, "the old node did not stop cleanly");
+async fn a_recorded_ledger_in_which_0_2_0_paid_twice_is_repaired() -> Result<()> {
+    PaidTwice::recorded().await?.repair().await
+}
 
-    new.start(&[]).await?;
-    let pool = Through { network, node: new };
-    alarm(pool, AlarmKind::AbandonedExecuted).await?;
-    follow(
-        pool,
-        "ForeignSpend",
-        "If the alarm is `abandoned_executed`",
-        &[],
-    )
-    .await?;
-    let miner = format!("/api/v1/miners/{}", MINERS[0]);
-    let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
-    mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;
-    holds(&new.tell(&["miner", "show"], &[MINERS[0]])?, "debt  ")?;
-    let export = directory.path().join("export").display().to_string();
-    new.tell(&["ledger", "export"], &["--output", &export])?;
-    raftpool_tests::command::tell(&["ledger", "replay", &export])?;
-    find_block(pool).await?;
-    find_block(pool).await?;
-    check_paid_exactly(pool).await.map(drop)
+impl PaidTwice {
+    /// Has 0.2.0 pay twice, by following its own manual.
+    pub(crate) async fn pay_twice(&self, program: &Path) -> Result<()> {
+        let (network, node) = (&self.network, &self.node()?.with_program(program.into()));
+        node.start(&[]).await?;
+        pay_twice(Through { network, node }).await?;
+        ensure!(node.stop().await, "the old node did not stop cleanly");
+        Ok(())
+    }
+
+    /// Has the current version take over the data directory, and follows the runbook.
+    pub(crate) async fn repair(&self) -> Result<()> {
+        let (network, new, directory) = (&self.network, &self.node()?, &self.directory);
+        new.start(&[]).await?;
+        let pool = Through { network, node: new };
+        alarm(pool, AlarmKind::AbandonedExecuted).await?;
+        follow(
+            pool,
+            "ForeignSpend",
+            "If the alarm is `abandoned_executed`",
+            &[],
+        )
+        .await?;
+        let miner = format!("/api/v1/miners/{}", MINERS[0]);
+        let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
+        mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;
+        holds(&new.tell(&["miner", "show"], &[MINERS[0]])?, "debt  ")?;
+        let export = directory.path().join("export").display().to_string();
+        new.tell(&["ledger", "export"], &["--output", &export])?;
+        raftpool_tests::command::tell(&["ledger", "replay", &export])?;
+        find_block(pool).await?;
+        find_block(pool).await?;
+        check_paid_exactly(pool).await.map(drop)
+    }
 }
 
 async fn pay_twice(pool: Through<'_>) -> Result<()> {
@@ -103,10 +103,7 @@ async fn pay_twice(pool: Through<'_>) -> Result<()> {
     mine_until_quiet(pool).await?;
     let state = network.state().await?;
     let executed = state["executed"].as_array().context("executed")?;
-    ensure!(
-        executed.len() == 2,
-        "the previous release did not pay twice"
-    );
+    ensure!(executed.len() == 2, "0.2.0 did not pay twice");
     Ok(())
 }
 
