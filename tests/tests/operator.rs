@@ -310,6 +310,28 @@ async fn looking_at_the_books_of_a_stopped_node_changes_no_file() -> Result<()> 
 /// Somebody who is not root, and need not have a name.
 const SOMEBODY: u32 = 54_321;
 
+/// Runs a command that continues as [`SOMEBODY`], and returns what it printed. A development build
+/// may link libraries below root's home directory, so that user gets a readable copy of them.
+fn run_for_somebody(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<String> {
+    let libraries = pool.directory().join("libraries");
+    if let Some(source) = option_env!("ROCKSDB_LIB_DIR")
+        && !libraries.exists()
+    {
+        let mut copy = Command::new("cp");
+        let status = copy.args(["-a", source]).arg(&libraries).status()?;
+        ensure!(status.success(), "cannot copy {source}");
+    }
+    let output = Command::new(executable()?)
+        .args(command)
+        .arg(pool.config_file())
+        .args(options)
+        .env("LD_LIBRARY_PATH", libraries)
+        .stdin(Stdio::null())
+        .output()?;
+    ensure!(output.status.success(), "{command:?}: {output:?}");
+    Ok(String::from_utf8(output.stdout)?)
+}
+
 /// Only root can leave files where somebody else needs them.
 #[tokio::test(flavor = "multi_thread")]
 async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
@@ -326,7 +348,7 @@ async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
         &refused,
         &format!("is owned by #{SOMEBODY}: run this command as"),
     )?;
-    let made = pool.node.tell(&["backup", "create"], &[])?;
+    let made = run_for_somebody(&pool, ["backup", "create"], &[])?;
     let name = made.split(':').next().context("no name")?;
 
     let restored = pool.directory().join("restored");
@@ -338,7 +360,7 @@ async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
         "id = 2\ndata_directory = \"restored/data\"",
     );
     fs::write(pool.config_file(), text)?;
-    pool.node.tell(&["backup", "restore"], &[name])?;
+    run_for_somebody(&pool, ["backup", "restore"], &[name])?;
     let found = below(&[&data, &backups, &restored])?;
     ensure!(found.len() > 30, "too little: {found:?}");
     let foreign = found.iter().find(|(_, about)| about.2 != SOMEBODY);
