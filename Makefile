@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -60,8 +60,23 @@ earlier-releases: setup ## build the binaries of earlier releases, for the upgra
 check: lint ## run the lints and the fast tests
 	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test notify --test schema --test secrets
 
-test: lint test-programs test-tools earlier-releases ## run the lints and all tests
+stages := setup dashboard test-tools lint test-programs test-dashboard
+
+test: ## run the lints and the main test suite
+	@+ops/bin/run-stages.sh $(stages) test-rust
+
+test-full: ## run the lints and every test, including live upgrades and deployments
+	@+ops/bin/run-stages.sh $(stages) earlier-releases test-rust-full
+
+test-dashboard: dashboard
 	cd dashboard && npm run --silent test
+
+# .config/nextest.toml lists the tests that the main suite omits.
+test-rust: test-programs
+	$(cargo) nextest run --locked --workspace --profile main
+	$(cargo) test --locked --workspace --doc
+
+test-rust-full: test-programs
 	$(cargo) nextest run --locked --workspace
 	$(cargo) test --locked --workspace --doc
 
@@ -72,6 +87,7 @@ browser: build ## test the dashboard in Chromium against three nodes; saves scre
 
 lint: check-tools dashboard ## check formatting and lints without changing any file
 	cd dashboard && npm run --silent lint && npm run --silent check
+	ops/validate.sh scripts
 	$(cargo) fmt --all --check
 	$(cargo) deny --locked check licenses bans sources
 	$(cargo) clippy --locked --workspace --all-targets -- --deny warnings
@@ -83,7 +99,7 @@ fix: setup dashboard ## format the code and apply automatic lint fixes
 
 generated: openapi reference ## regenerate all generated pages and documents
 
-openapi: setup dashboard ## regenerate the OpenAPI document (dashboard/openapi.json) and its types
+openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and their types
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- the_committed_document
 	cd dashboard && npm run --silent gen
 
@@ -115,7 +131,7 @@ soak: setup dashboard ## run the crash tests for many more rounds: make soak ROU
 
 # DIALECT=1.23, after-1.23 or other-words: the words of the simulated daemon and wallet; all in turn without it.
 chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) cargo test --locked --workspace --test system -- mixed_at_random --nocapture
+	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) cargo test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
 
 matrix: setup dashboard ## test every leader crash point with every payout fault on three nodes: make matrix ONLY=inside-send DIALECT=other-words
 	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) cargo test --locked --workspace --test system -- payout_matrix::whenever --nocapture

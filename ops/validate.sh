@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks what is in ops/ and docker/ as far as it can be without starting it: offline, in seconds.
 # `make test-tools` installs its tools. A check that cannot run here is named at the end, and fails in CI.
-#   RAFTPOOL=/path/to/raftpool ops/validate.sh
+#   RAFTPOOL=/path/to/raftpool ops/validate.sh [CHECK...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -195,14 +195,7 @@ workflows() {
   passed ".github/workflows"
 }
 
-scripts
-units
-installation
-package
-balancers
-zones
-monitoring
-containers
-workflows
+[ $# != 0 ] || set -- scripts units installation package balancers zones monitoring containers workflows
+for check in "$@"; do "$check"; done
 for what in "${skipped[@]}"; do printf 'validate: not checked, its tool is not here: %s\n' "$what"; done
 [ -z "${CI:-}" ] || [ ${#skipped[@]} = 0 ] || fail "CI must run every check"

@@ -5,7 +5,12 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
-  # Finds new advisories, and tests that fail only now and then.
+    inputs:
+      full:
+        description: Run every test instead of the main suite
+        type: boolean
+        default: false
+  # Runs every test, and finds new advisories.
   schedule:
     - cron: "17 3 * * *"
 
@@ -15,13 +20,14 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     # The tests create network namespaces and mount file systems.
     container:
       image: rust:1.95-trixie
       options: --privileged --init
     env:
       RAFTPOOL_CACHE: /cache/raftpool
+      SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -42,9 +48,9 @@ jobs:
             /cache/raftpool/rocksdb-*
             /cache/raftpool/previous-*
             /usr/local/cargo/registry
-          key: test-${{ hashFiles('Cargo.lock', 'tests/*-release') }}
-          restore-keys: test-
-      - run: .ci/run
+          key: ${{ env.SUITE }}/${{ hashFiles('Cargo.lock', 'tests/*-release*') }}
+          restore-keys: ${{ env.SUITE }}/
+      - run: .ci/run "$SUITE"
 
   advisories:
     runs-on: ubuntu-24.04

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Installs the test runner and the dependency checker. Does nothing when both are there.
+# Installs the test runner and the linters. Does nothing when all are there.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
 
 install_tool cargo-nextest 0.9.132
 install_tool cargo-deny 0.19.0
+command -v shellcheck >/dev/null || install_packages shellcheck

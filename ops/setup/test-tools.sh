@@ -7,8 +7,7 @@ cd "$(dirname "$0")/../.."
 missing=()
 # Tests the alert rules.
 command -v promtool >/dev/null || missing+=(prometheus)
-# Read the scripts of ops/, and balance nodes as its recipe says.
-command -v shellcheck >/dev/null || missing+=(shellcheck)
+# Balances nodes as the recipe in ops/ says.
 [ -x /usr/sbin/haproxy ] || command -v haproxy >/dev/null || missing+=(haproxy)
 # Reads what nodes say in the upgrade script.
 command -v jq >/dev/null || missing+=(jq)
