@@ -38,7 +38,11 @@ fn revision() -> Option<String> {
         // Naming the directory keeps git from finding an unrelated repository further up.
         let git = |words: &[&str]| {
             let mut command = Command::new("git");
-            let output = command.arg("--git-dir=../../.git").args(words).output().ok()?;
+            let output = command
+                .arg("--git-dir=../../.git")
+                .args(words)
+                .output()
+                .ok()?;
             let text = String::from_utf8(output.stdout).ok()?;
             output.status.success().then(|| text.trim().to_owned())
         };
