@@ -1,5 +1,5 @@
 //! An authority that gives certificates by ACME: Let's Encrypt's test server `pebble`, which now and
-//! then refuses a name's old proof, and asks names at a port of our choice.
+//! then rejects a name's old proof, and validates names at a port of our choice.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -89,7 +89,7 @@ pub enum PartialFault {
 pub enum ShareFault {
     /// The share's node is isolated before it receives the share, and killed after its response.
     Isolation,
-    /// The share's batch is committed, but its node is told that the outcome is unknown.
+    /// The share's batch is committed, but its node receives an unknown outcome.
     LostResponse,
 }
 
