@@ -7,6 +7,7 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BeginAnew, PausePayouts};
+use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
 use raftpool_raft::certified_name;
@@ -82,10 +83,11 @@ pub(crate) fn other_pool(
     for coin in config.coins() {
         let (id, pool) = (coin.kind.coin().params.id, &coin.sections.pool);
         if let Some(settings) = view.in_coin(id, |view| view.settings())?
-            && (settings.network != pool.network || settings.pool_address != pool.address)
+            && coin.identity_mismatch(&settings).is_some()
         {
             return Ok(Some(format!(
-                "it is a backup of another pool ({} on {}), but {} is {} on {}",
+                "it is a backup of another pool ({} on {}), but {} is {} on {}; if the pool has moved \
+                 to another wallet since the backup, see ops/runbooks/ForeignSpend.md",
                 settings.pool_address,
                 settings.network,
                 coin.key("pool.address"),
@@ -121,6 +123,15 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
         ""
     };
     println!("review them with `raftpool token list --restored`{each}");
+    println!(
+        "payment destinations removed after this state was saved are back: every holder is \
+         notified when the node starts, and is paid on chain for the next {} hours",
+        DELAY_MS / 3_600_000
+    );
+    println!(
+        "bought coins cannot be moved until the ledger is reconciled: they cover lost payments \
+         that the reserve and the fees do not"
+    );
 }
 
 /// The configured coins, and those that only the recovered ledger has. The recovery is complete by now,

@@ -233,6 +233,9 @@ impl Writer<'_> {
             E::DestinationRemoved => {
                 format!("The payment destination of {address} was replaced by on-chain payouts")
             }
+            E::DestinationRestored => format!(
+                "Check the payment destination of {address}: the pool restored it from a backup"
+            ),
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {

@@ -13,8 +13,10 @@ use crate::command::{Account, MoveFunds, Settings};
 use crate::draft::Draft;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
+use crate::payouts::recovery;
 use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::known::WALLET_VERSION;
+use crate::version::{has_corrections, is_finalized};
 use crate::{Outcome, Rejection, incentives, key};
 
 /// Moves money. The ledger cannot see the wallet: the proposer checks a deposit against it.
@@ -25,13 +27,17 @@ pub(crate) fn move_funds(
 ) -> Result<Outcome, Stop> {
     let (from, to) = (command.from(), command.to());
     // Logs from before version 4 may hold such moves, which were rejected.
-    let is_allowed =
-        is_ordinary_route(from, to) || is_correction_route(from, to) && has_corrections(books)?;
+    let is_allowed = is_ordinary_route(from, to)
+        || is_correction_route(from, to) && has_corrections(books)?
+        || to == Account::Reconciled && spends_bought(books, from)?;
     if !is_allowed {
         return Err(invalid("from", ROUTES).into());
     }
     if from == Account::Bonus {
         incentives::bonus::check_free(books, settings)?;
+    }
+    if to != Account::Reconciled && spends_bought(books, from)? {
+        check_not_retained(books, command.amount_atomic)?;
     }
     if command.amount_atomic == 0 {
         return Err(invalid("amount_atomic", "must be above 0").into());
@@ -46,6 +52,32 @@ pub(crate) fn move_funds(
     let change = row::audit::Change::FundsMoved(command.clone());
     audit(books, &command.reason, change)?;
     Ok(Outcome::Done)
+}
+
+/// Whether bought coins are moved, under the rules that make them cover what a restore lost.
+fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, Stop> {
+    Ok(from == Account::Bought && is_finalized(ledger, WALLET_VERSION)?)
+}
+
+/// Bought coins that match an uncovered `reconciled` may have left the wallet already (promise P4).
+fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
+    if ledger.view().must_reconcile_payouts()? {
+        let problem = "cannot be taken from bought coins until the restored ledger is reconciled";
+        return Err(invalid("amount_atomic", problem).into());
+    }
+    let held_atomic = ledger.account(Account::Bought)?;
+    let retained_atomic = held_atomic.min(ledger.account(Account::Reconciled)?);
+    let available_atomic = held_atomic - retained_atomic;
+    if retained_atomic > 0 && amount_atomic > available_atomic {
+        let currency = ledger.coin.currency;
+        let problem = format!(
+            "must be at most {}: {} of the bought coins is retained until `reconciled` is covered",
+            currency.amount(available_atomic),
+            currency.amount(retained_atomic)
+        );
+        return Err(invalid("amount_atomic", problem).into());
+    }
+    Ok(())
 }
 
 /// Carries out a move on any route, if the accounts allow it.
@@ -75,6 +107,10 @@ pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(),
     if to == Account::Mature {
         let mut open = books.open_miner(&command.miner)?;
         books.transfer_of(&mut open, from, to, amount_atomic)?;
+        // A restored ledger may have lost a withdrawal of the same coins.
+        if spends_bought(books, from)? {
+            recovery::offset(books, &mut open, amount_atomic)?;
+        }
         return books.close_miner(open);
     }
     let Some(miner) = books.get(&key::miner(&command.miner))? else {

@@ -2,9 +2,9 @@
 //!
 //! A payout that the backup lacks may have paid more than the restored balances. The excess comes from
 //! the account `reconciled` and is noted as the miner's prepaid amount. Some of it was paid for credits
-//! that the restored ledger repeats: rebates, commissions, a bonus, the pool's fees, or a block that is
-//! adopted. Those credits are offset against it, so that the miner ends up with the larger of what was
-//! paid and what the ledger can establish.
+//! that the restored ledger repeats: rebates, commissions, a bonus, the pool's fees, bought coins, or a
+//! block that is adopted. Those credits are offset against it, so that the miner ends up with the larger
+//! of what was paid and what the ledger can establish.
 //!
 //! The excess has left the wallet, so the pool's own accounts cover it at once. Each offset refunds them.
 
@@ -19,9 +19,12 @@ use crate::key;
 use crate::miners::OpenMiner;
 use crate::payouts::fee_budget::SOURCES;
 use crate::stop::Stop;
+use crate::version::is_finalized;
+use crate::version::known::WALLET_VERSION;
 
 /// Covers `reconciled` from the pool's accounts as far as they reach. After a restore the bonus and the
-/// reserve come first, because lost credits were paid from them; otherwise the fees do.
+/// reserve come first, because lost credits were paid from them; otherwise the fees do. Bought coins
+/// follow the fees.
 pub(super) fn cover(
     books: &mut Draft<'_>,
     settings: &Settings,
@@ -29,6 +32,9 @@ pub(super) fn cover(
     reason: &str,
 ) -> Result<(), Stop> {
     let mut sources = SOURCES.to_vec();
+    if is_finalized(books, WALLET_VERSION)? {
+        sources.push(Account::Bought);
+    }
     sources.insert(
         if is_restored { 0 } else { sources.len() },
         Account::Reserve,

@@ -14,6 +14,8 @@ use crate::users::addresses::{check_followed, coin_of, owns};
 use crate::users::check::{check_bytes, check_id, require};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
+use crate::version::is_finalized;
+use crate::version::known::WALLET_VERSION;
 use crate::{Outcome, UserRejection};
 
 const SEALED_BYTES_MAX: usize = 512;
@@ -148,19 +150,37 @@ pub(super) fn note_result(
     store::save(ledger, &user)
 }
 
-/// Removes the destinations that were pending when the backup ended. Their owners may have cancelled
-/// them since.
-pub(super) fn drop_pending(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Result<(), Stop> {
+/// Owners may have cancelled or removed their destinations since the backup ended. Those that were
+/// pending then are removed, and all others wait again, so that their owners can check them.
+pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Result<(), Stop> {
+    let waits_again = is_finalized(ledger, WALLET_VERSION)?;
     let addresses = ledger.view().addresses_with_destination()?;
     for miner in addresses {
-        let found = ledger.view().destination(&miner)?;
-        if let Some((user_id, destination)) = found
-            && pending_until_ms(destination.pending, kept_until_ms).is_some()
-        {
-            let mut user = store::find(ledger, user_id)?;
+        let Some((user_id, destination)) = ledger.view().destination(&miner)? else {
+            continue;
+        };
+        let mut user = store::find(ledger, user_id)?;
+        if pending_until_ms(destination.pending, kept_until_ms).is_some() {
             remove(ledger, &mut user, &miner)?;
-            store::save(ledger, &user)?;
+        } else if waits_again {
+            wait_again(ledger, &mut user, &miner)?;
+        } else {
+            continue;
         }
+        store::save(ledger, &user)?;
     }
     Ok(())
+}
+
+/// The wait belongs to no session, so securing the account or changing its password cancels it.
+fn wait_again(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+    let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
+    if let Some(Some(destination)) = slot(user, miner) {
+        destination.pending = Some(Pending {
+            until_ms,
+            session_id: 0,
+        });
+    }
+    let event = SecurityEvent::DestinationRestored;
+    report(ledger, user, event, miner, Some(until_ms))
 }

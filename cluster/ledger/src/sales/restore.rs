@@ -11,7 +11,7 @@ use super::settings::is_offered;
 use super::transition::{enter, register, save};
 use super::{PROVIDERS, Sale, describe, destination, known_provider, record_audit, state_name};
 use crate::check::{check_address, check_reason, invalid};
-use crate::command::{RecordSale, SaleState, Settings};
+use crate::command::{RecordSale, SaleState};
 use crate::draft::Draft;
 use crate::price::is_currency;
 use crate::stop::Stop;
@@ -45,16 +45,13 @@ pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) ->
             save(ledger, &sale)?;
         }
     }
-    destination::drop_pending(ledger, kept_until_ms)
+    destination::review_restored(ledger, kept_until_ms)
 }
 
-pub(crate) fn record(
-    ledger: &mut Draft<'_>,
-    settings: &Settings,
-    command: &RecordSale,
-) -> Result<Outcome, Stop> {
+pub(crate) fn record(ledger: &mut Draft<'_>, command: &RecordSale) -> Result<Outcome, Stop> {
     check(ledger, command)?;
-    let Some(amount_atomic) = amount_of(&command.key, settings, &command.miner) else {
+    let prefix = ledger.view().sale_key_prefix()?;
+    let Some(amount_atomic) = amount_of(&command.key, &prefix, &command.miner) else {
         return Err(invalid("key", "is not a key of this pool for this address").into());
     };
     let known = ledger.view().sale_by_key(&command.key)?;

@@ -5,7 +5,10 @@ pub const COMMAND_FORMAT: u32 = 1;
 
 /// The newest version of commands that this program knows: the largest one in the table of
 /// commands. A program announces it to the others.
-pub const COMMAND_VERSION: u32 = 11;
+pub const COMMAND_VERSION: u32 = 12;
+
+/// The version that records where a wallet's history starts, and lets a coin move to another wallet.
+pub const WALLET_VERSION: u32 = 12;
 
 /// The version that brought the archive.
 pub const ARCHIVE_VERSION: u32 = 10;

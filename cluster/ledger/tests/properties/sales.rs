@@ -225,7 +225,8 @@ impl Model {
                 (credit(MINERS[miner], amount), true)
             }
             Step::Withdraw => {
-                let amount = std::mem::take(&mut self.bought);
+                let amount = self.bought.saturating_sub(self.loss);
+                self.bought -= amount;
                 (
                     move_funds(Account::Bought, Account::Reserve, amount),
                     amount > 0,

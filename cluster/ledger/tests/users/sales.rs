@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::Provider::{Paypal, Stripe};
 use raftpool_ledger::command::SaleState as State;
-use raftpool_ledger::sales::{NoSale, Sale, SaleStep, awaits_approval};
+use raftpool_ledger::sales::{NoSale, SALES_VERSION, Sale, SaleStep, awaits_approval};
 use raftpool_ledger::users::DELAY_MS;
 
 use super::books::*;
@@ -22,7 +22,11 @@ pub fn credit(miner: &str, amount_atomic: u64) -> Body {
 
 /// `a` has 15 coins at 1 USD each and a pending destination, set by session `t`.
 fn pending(settings: Settings) -> Books {
-    let mut books = Books::established(raftpool_ledger::COMMAND_VERSION);
+    pending_in(raftpool_ledger::COMMAND_VERSION, settings)
+}
+
+fn pending_in(version: u32, settings: Settings) -> Books {
+    let mut books = Books::established(version);
     books.done(change_settings(Settings {
         gateway: Some(sample_gateway().into()),
         ..settings
@@ -80,9 +84,14 @@ fn resume_payouts() -> Body {
 }
 
 fn restore(books: &mut Books) {
+    restore_with(books, raftpool_ledger::COMMAND_VERSION);
+}
+
+/// A restore by a binary that knows this command version.
+fn restore_with(books: &mut Books, version: u32) {
     books.now_ms += HOUR_MS;
     books.done(Body::BeginAnew(BeginAnew {
-        version: raftpool_ledger::COMMAND_VERSION,
+        version,
         reason: "test".into(),
     }));
 }
@@ -262,6 +271,7 @@ fn a_sale_that_a_restore_lost_is_not_paid_again_and_its_key_is_not_reused() {
     let paid = sale(&lost, 1);
 
     restore(&mut restored);
+    restored.done(confirm_destination("a", 7));
     assert_eq!(obstacle(&restored), Some(NoSale::Paused));
     restored.invalid(resume_payouts(), "paused");
     restored.done(reconcile_gateway(Paypal, lost.now_ms, &[]));
@@ -305,27 +315,8 @@ fn a_sale_that_was_open_in_the_backup_is_never_sent_again() {
     assert_eq!(balance_and_debt(&listed), (0, 0));
 
     // In the lost period it was returned instead, and the coins were paid on chain.
-    books.done(Body::PausePayouts(PausePayouts {
-        paused: true,
-        until_reconciled: true,
-        reason: "test".into(),
-        ..PausePayouts::default()
-    }));
-    let spend = ExecutedSpend {
-        tx_hash: vec![1; 32],
-        block_hash: vec![2; 32],
-        payees: vec![PaidTo {
-            address: "a".into(),
-            amount_atomic: 15 * COIN,
-        }],
-        ..ExecutedSpend::default()
-    };
-    books.done(Body::ReconcilePayouts(ReconcilePayouts {
-        spend: Some(spend),
-        is_complete: true,
-        reason: "test".into(),
-        ..ReconcilePayouts::default()
-    }));
+    pause_until_reconciled(&mut books);
+    reconcile_payment(&mut books, "a", 15 * COIN);
     reconcile_and_resume(&mut books);
     books.invalid(attempt_sale(1, 1), "attempt");
     books.done(resolve_sale(1, State::Unknown, State::Returned));
@@ -358,4 +349,167 @@ fn a_rewind_does_not_prolong_the_life_of_a_key() {
         reason: "test".into(),
     }));
     assert_eq!(sale(&books, 1).state(), State::Unknown);
+}
+
+/// A backup of the first version with sales, in which the destination of `a` is in effect.
+fn older_backup() -> Books {
+    let mut books = pending_in(SALES_VERSION, sample_settings());
+    books.pass(DELAY_MS);
+    books
+}
+
+fn withdraw_bought(amount_atomic: u64) -> Body {
+    Body::MoveFunds(MoveFunds {
+        from: Account::Bought.into(),
+        to: Account::Mature.into(),
+        miner: "operator".into(),
+        amount_atomic,
+        reason: "test".into(),
+        allows_debt: false,
+    })
+}
+
+fn pause_until_reconciled(books: &mut Books) {
+    books.done(Body::PausePayouts(PausePayouts {
+        paused: true,
+        until_reconciled: true,
+        reason: "test".into(),
+        ..PausePayouts::default()
+    }));
+}
+
+fn reconcile_payment(books: &mut Books, address: &str, amount_atomic: u64) {
+    let spend = ExecutedSpend {
+        tx_hash: vec![1; 32],
+        block_hash: vec![2; 32],
+        payees: vec![PaidTo {
+            address: address.into(),
+            amount_atomic,
+        }],
+        ..ExecutedSpend::default()
+    };
+    books.done(Body::ReconcilePayouts(ReconcilePayouts {
+        spend: Some(spend),
+        is_complete: true,
+        reason: "test".into(),
+        ..ReconcilePayouts::default()
+    }));
+}
+
+fn bought_and_reconciled(books: &Books) -> (u128, u128) {
+    let accounts = books.view().accounts().unwrap();
+    (accounts.bought_atomic, accounts.reconciled_atomic)
+}
+
+#[test]
+fn a_restored_destination_is_reported_and_waits_again() {
+    let mut books = older_backup();
+    restore(&mut books);
+    assert_eq!(
+        books.warnings(1, books.now_ms),
+        [SecurityEvent::DestinationRestored]
+    );
+    reconcile_and_resume(&mut books);
+    books.pass(DELAY_MS - 1);
+    assert_eq!(obstacle(&books), Some(NoSale::Pending));
+    assert!(is_paid_on_chain(&books));
+
+    let mut secured = books.clone();
+    secured.log_in("v");
+    let secure = Change::SecureAccount(b"\0\0\0\x01new".to_vec());
+    secured.done(as_user("v", secure));
+    assert_eq!(obstacle(&secured), Some(NoSale::NoDestination));
+    books.pass(1);
+    assert_eq!(obstacle(&books), None);
+}
+
+#[test]
+fn a_lost_withdrawal_of_bought_coins_is_covered_from_them() {
+    let mut books = older_backup();
+    sell(&mut books, 1, SaleResult::Paid);
+    let bought = sale(&books, 1).amount_atomic;
+    restore(&mut books);
+    pause_until_reconciled(&mut books);
+    books.invalid(withdraw_bought(bought), "amount_atomic");
+    reconcile_payment(&mut books, "operator", bought);
+    assert_eq!(bought_and_reconciled(&books), (0, 0));
+    assert!(!books.is_done(withdraw_bought(bought)));
+}
+
+#[test]
+fn a_lost_withdrawal_that_the_reserve_covered_is_not_paid_again() {
+    let mut books = older_backup();
+    books.done(move_funds(Account::Deposits, Account::Reserve, 20 * COIN));
+    sell(&mut books, 1, SaleResult::Paid);
+    let bought = sale(&books, 1).amount_atomic;
+    restore(&mut books);
+    pause_until_reconciled(&mut books);
+    reconcile_payment(&mut books, "operator", bought);
+    books.done(withdraw_bought(bought));
+    let operator = books.view().miner("operator").unwrap().unwrap();
+    assert_eq!((operator.balance_atomic, operator.paid_atomic), (0, bought));
+    let reserve_atomic = books.view().accounts().unwrap().reserve_atomic;
+    assert_eq!(reserve_atomic, u128::from(20 * COIN));
+}
+
+#[test]
+fn coins_of_a_sale_that_is_recorded_after_their_lost_withdrawal_are_retained() {
+    let mut books = older_backup();
+    let mut lost = books.clone();
+    sell(&mut lost, 1, SaleResult::Paid);
+    let paid = sale(&lost, 1);
+    restore(&mut books);
+    pause_until_reconciled(&mut books);
+    reconcile_payment(&mut books, "operator", 10 * COIN);
+    books.done(record_sale(&paid, State::Paid));
+    let free = paid.amount_atomic - 10 * COIN;
+    for to in [Account::Reserve, Account::FeesPplns] {
+        books.invalid(move_funds(Account::Bought, to, free + 1), "amount_atomic");
+    }
+    books.invalid(withdraw_bought(free + 1), "amount_atomic");
+    books.done(move_funds(Account::Bought, Account::Reserve, free));
+    books.done(move_funds(Account::Bought, Account::Reconciled, 10 * COIN));
+    assert_eq!(bought_and_reconciled(&books), (0, 0));
+}
+
+#[test]
+fn a_restore_in_the_log_of_the_previous_version_keeps_its_effects() {
+    let mut books = older_backup();
+    sell(&mut books, 1, SaleResult::Paid);
+    let bought = sale(&books, 1).amount_atomic;
+    restore_with(&mut books, SALES_VERSION);
+    assert_eq!(books.warnings(1, books.now_ms), []);
+    assert!(books.view().is_paid_in_fiat("a").unwrap());
+    pause_until_reconciled(&mut books);
+    reconcile_payment(&mut books, "operator", bought);
+    assert_eq!(
+        bought_and_reconciled(&books),
+        (bought.into(), bought.into())
+    );
+    books.invalid(move_funds(Account::Bought, Account::Reconciled, 1), "from");
+    books.done(withdraw_bought(bought));
+    let operator = books.view().miner("operator").unwrap().unwrap();
+    assert_eq!(operator.balance_atomic, bought);
+}
+
+#[test]
+fn sale_keys_keep_their_prefix_when_the_coin_moves_to_another_wallet() {
+    let mut books = active(sample_settings());
+    let prefix = books.view().sale_key_prefix().unwrap();
+    books.done(Body::MoveWallet(MoveWallet {
+        network: sample_settings().network,
+        pool_address: "new pool".into(),
+        defunct_payout_ids: Vec::new(),
+        reason: "test".into(),
+    }));
+    assert_eq!(books.view().sale_key_prefix().unwrap(), prefix);
+    books.done(Body::ReconcilePayouts(ReconcilePayouts {
+        is_complete: true,
+        reason: "test".into(),
+        ..ReconcilePayouts::default()
+    }));
+    books.done(Body::PausePayouts(PausePayouts::default()));
+    books.done(sample_price("USD", 1_000_000_000, books.now_ms));
+    books.done(reserve_sale(1, "a"));
+    assert!(sale(&books, 1).key.starts_with(&prefix));
 }

@@ -21,7 +21,7 @@ const ROUTES: Record<string, string[]> = {
   reserve: ["fees_pps", "fees_fpps", "mature", ...CORRECTIONS],
   rounding: ["reserve", "bonus", "mature", ...CORRECTIONS],
   donations: ["mature", ...CORRECTIONS],
-  bought: ["mature", "reserve", "fees_pplns"],
+  bought: ["mature", "reserve", "fees_pplns", "reconciled"],
   bonus: ["fees_pplns", "reserve", "mature", ...CORRECTIONS],
 };
 
