@@ -4,7 +4,8 @@
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::ExecutedSpend;
 
-use crate::dto::import::PastRecipient;
+use crate::dto::import::PastPayments;
+use crate::dto::reconcile::{StatedTransfer, UncertainTransfer};
 use crate::dto::rules::{NonceInsight, Simulation};
 
 /// What stands between the books and the chain, before it is booked.
@@ -14,6 +15,10 @@ pub struct Finding {
     pub problems: Vec<String>,
     /// Transactions that the books do not have, by rising nonce.
     pub spends: Vec<ExecutedSpend>,
+    /// Their transfers whose payees are guessed or unknown, each with the hash of its transaction.
+    pub uncertain: Vec<(Vec<u8>, UncertainTransfer)>,
+    /// What is missing or wrong in the operator's statements; nothing may be recorded unless it is empty.
+    pub payee_problems: Vec<String>,
     /// What used a nonce without paying anybody, in words.
     pub unbooked: Vec<String>,
     /// The first nonce that the books do not know as used.
@@ -69,11 +74,16 @@ pub trait PayoutInsight: Send + Sync + 'static {
     /// A sentence for the operator, when it cannot be said.
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>>;
 
-    /// Compares the books with the chain and the wallet; nothing is proposed.
+    /// Compares the books with the chain and the wallet, and applies what the operator has stated about
+    /// payees; nothing is proposed.
     ///
     /// # Errors
     /// A sentence for the operator, when it cannot be said.
-    fn reconciliation(&self) -> BoxFuture<'_, Result<Finding, String>>;
+    fn reconciliation(
+        &self,
+        paid: Vec<StatedTransfer>,
+        write_off: Vec<String>,
+    ) -> BoxFuture<'_, Result<Finding, String>>;
 
     /// What the chain pays for good for a recorded block; nothing is proposed.
     ///
@@ -99,7 +109,15 @@ pub trait PayoutInsight: Send + Sync + 'static {
     ///
     /// # Errors
     /// A message for the operator, when the node has no wallet or it is not ready.
-    fn past_recipients(&self) -> BoxFuture<'_, Result<Vec<PastRecipient>, String>>;
+    fn past_recipients(&self) -> BoxFuture<'_, Result<PastPayments, String>>;
+
+    /// The payouts that were abandoned by force and can no longer execute.
+    ///
+    /// # Errors
+    /// A message for the operator, when the daemons cannot tell.
+    fn defunct_payout_ids(&self) -> BoxFuture<'_, Result<Vec<u64>, String>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
 
     /// The topoheight up to which this node has looked for blocks of the pool that the books do not
     /// have; none unless it leads and has looked. Answers from memory.

@@ -12,10 +12,10 @@ mod wallet;
 
 use std::sync::Arc;
 
-pub use chain::{Answer, NonceSource, OutputSource, PayoutChain, Slots, SyncStatus};
+pub use chain::{Answer, Attribution, NonceSource, OutputSource, PayoutChain, Slots, SyncStatus};
 pub use daemon::{ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip};
 pub use wallet::{
-    InputRequest, Selection, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind,
+    EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind,
     WalletSpend,
 };
 

@@ -40,6 +40,9 @@ mod chain;
 mod past_recipients;
 mod reconciliation;
 mod surplus;
+mod wallet_start;
+mod wallet_trust;
+mod wallet_move;
 
 // How it is kept going, watched and asked.
 mod alarm;
@@ -62,11 +65,11 @@ mod tests;
 pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceFacts;
 pub use config::PayoutConfig;
-pub use past_recipients::PastRecipient;
+pub use past_recipients::{PastPayments, PastRecipient};
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};
 pub use point::{PayoutPoint, StepHook, UnknownPoint};
 pub use queries::PayoutQueries;
-pub use reconciliation::Reconciliation;
+pub use reconciliation::{Reconciliation, Statements, UncertainTransfer};
 pub use service::{PayoutParts, PayoutService, StartError};
 pub use settler::Payment;
 pub use status::{BlockStep, Last, PayoutStep, ScanStep, ServiceStatus};

@@ -7,11 +7,12 @@ use parking_lot::Mutex;
 use crate::chain::slots::NonceFacts;
 use crate::context::Context;
 use crate::driver::insight::Insight;
-use crate::past_recipients::{PastRecipient, past_recipients};
+use crate::past_recipients::{PastPayments, past_recipients};
 use crate::plan::simulation::{Simulation, simulate};
-use crate::reconciliation::{Reconciliation, find};
+use crate::reconciliation::{Reconciliation, Statements, find};
 use crate::settler::{Payment, payment};
 use crate::surplus::surplus_atomic;
+use crate::wallet_move::defunct_payout_ids;
 
 /// Answers questions about payouts that the ledger alone cannot answer.
 #[derive(Clone)]
@@ -57,7 +58,19 @@ impl PayoutQueries {
     /// # Errors
     /// When one of them cannot be asked, in words.
     pub async fn reconciliation(&self) -> Result<Reconciliation, String> {
-        let found = find(&self.ctx).await;
+        self.reconciliation_with(&Statements::default()).await
+    }
+
+    /// The same with the payees that the operator has stated.
+    ///
+    /// # Errors
+    /// Like [`Self::reconciliation`].
+    pub async fn reconciliation_with(
+        &self,
+        statements: &Statements,
+    ) -> Result<Reconciliation, String> {
+        self.check_wallet_is_current()?;
+        let found = find(&self.ctx, statements).await;
         found.map_err(|obstacle| obstacle.to_string())
     }
 
@@ -77,6 +90,7 @@ impl PayoutQueries {
     /// # Errors
     /// When no wallet or daemon can be asked, in words.
     pub async fn wallet_surplus_atomic(&self) -> Result<i128, String> {
+        self.check_wallet_is_current()?;
         let surplus = surplus_atomic(&self.ctx).await;
         surplus.map_err(|obstacle| obstacle.to_string())
     }
@@ -85,9 +99,24 @@ impl PayoutQueries {
     ///
     /// # Errors
     /// When the node has no wallet, or it is not ready.
-    pub async fn past_recipients(&self) -> Result<Vec<PastRecipient>, String> {
+    pub async fn past_recipients(&self) -> Result<PastPayments, String> {
+        self.check_wallet_is_current()?;
         let recipients = past_recipients(&self.ctx).await;
         recipients.map_err(|obstacle| obstacle.to_string())
+    }
+
+    /// The payouts that were abandoned by force and can no longer execute.
+    ///
+    /// # Errors
+    /// When the daemons cannot tell.
+    pub async fn defunct_payout_ids(&self) -> Result<Vec<u64>, String> {
+        let ids = defunct_payout_ids(&self.ctx).await;
+        ids.map_err(|obstacle| obstacle.to_string())
+    }
+
+    fn check_wallet_is_current(&self) -> Result<(), String> {
+        let checked = self.ctx.check_wallet_is_current();
+        checked.map_err(|obstacle| obstacle.to_string())
     }
 
     /// The timestamp of a block in milliseconds, and its network difficulty in big-endian bytes.

@@ -6,20 +6,20 @@
 //! both account for every nonce is there a finding; anything missing is named instead.
 
 mod outputs;
+mod payees;
 
 use std::collections::BTreeMap;
 
-use raftpool_coin::payout::{PayoutChain, Slots, SpentTo, Tip, Wallet, WalletSpend};
+use raftpool_coin::payout::{Slots, Tip, Wallet, WalletSpend};
 use raftpool_ledger::StateError;
-use raftpool_ledger::command::{ExecutedSpend, PaidTo};
-use raftpool_ledger::view::{BlockStatus, LedgerView};
+use raftpool_ledger::command::ExecutedSpend;
+use raftpool_ledger::view::LedgerView;
 
 use crate::chain::slots::Nonces;
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
-/// How many of the first blocks are searched for a settled one; some may be orphaned.
-const FIRST_BLOCKS: u64 = 16;
+pub use payees::{Statements, UncertainTransfer};
 
 /// What stands between the books and the chain.
 #[derive(Debug, Clone, PartialEq)]
@@ -28,6 +28,10 @@ pub struct Reconciliation {
     pub problems: Vec<String>,
     /// Transactions that the books do not have, by rising nonce.
     pub spends: Vec<ExecutedSpend>,
+    /// Their transfers whose payees are guessed or unknown.
+    pub uncertain: Vec<UncertainTransfer>,
+    /// What is missing or wrong in the operator's statements; nothing may be recorded unless it is empty.
+    pub payee_problems: Vec<String>,
     /// What used a nonce without paying anybody, in words: there is nothing to book of it.
     pub unbooked: Vec<String>,
     /// The first nonce that the books do not know as used.
@@ -46,13 +50,10 @@ pub struct Reconciliation {
     pub owed_atomic: u128,
 }
 
-/// What the books know of nonces.
+/// What the ledger knows.
 struct Known {
-    next: u64,
-    /// Whether any nonce is known as used; otherwise the account may have a past of its own.
-    is_certain: bool,
-    /// If the ledger has no payout, transactions up to here are the wallet's own past.
-    watched_topoheight: u64,
+    /// The first nonce that it does not know as used; none before the first payout.
+    next: Option<u64>,
     owed_atomic: u128,
     /// Heights of recorded blocks that are not settled.
     waiting: Vec<u64>,
@@ -61,45 +62,30 @@ struct Known {
 fn read_known(view: &LedgerView<'_>) -> Result<Known, StateError> {
     let open = view.open_payout()?.map(|payout| payout.nonce);
     let floor = view.payout_nonce_floor()?;
-    // Payouts were stopped for a spend below this; before the first payout, for the last one.
-    let unexplained = view.payout_unexplained_nonce()?;
-    let next = open.unwrap_or(match floor {
-        0 => unexplained.saturating_sub(1),
-        floor => floor,
-    });
     let blocks = view.blocks_maturing()?.into_iter();
     let blocks = blocks.chain(view.blocks_undistributed()?);
     Ok(Known {
-        next,
-        is_certain: open.is_some() || floor > 0 || unexplained > 0,
-        watched_topoheight: before_any_payout(view)?,
+        next: open.or((floor > 0).then_some(floor)),
         owed_atomic: view.accounts()?.owed_atomic(),
         waiting: blocks.map(|block| block.height).collect(),
     })
 }
 
-/// The scanner continues in a restored ledger, so its position alone may lie past a lost first payout.
-/// The pool's first blocks do not.
-fn before_any_payout(view: &LedgerView<'_>) -> Result<u64, StateError> {
-    let scanned = view.network_fees()?.map_or(0, |fees| fees.last_topoheight);
-    let blocks = view.blocks(Some(FIRST_BLOCKS + 1), FIRST_BLOCKS as usize)?;
-    let settled = blocks.iter().filter_map(|block| match block.status {
-        BlockStatus::Settled { topoheight, .. } => Some(topoheight),
-        _ => None,
-    });
-    Ok(settled.fold(scanned, u64::min))
-}
-
-pub(crate) async fn find(ctx: &Context) -> Result<Reconciliation, Obstacle> {
+pub(crate) async fn find(
+    ctx: &Context,
+    statements: &Statements,
+) -> Result<Reconciliation, Obstacle> {
     ctx.linearize().await?;
     let known = ctx.read(read_known)?;
     let chain = &ctx.chain;
-    let Nonces { top, stable } = match chain.coin.slots() {
-        Slots::Nonces(account) => Nonces::read(account).await?,
-        Slots::Outputs(_) => Nonces {
-            top: known.next,
-            stable: known.next,
-        },
+    let from = match (known.next, chain.has_outputs()) {
+        (Some(next), false) => next,
+        (None, false) => crate::wallet_start::find(ctx).await?.nonce,
+        (_, true) => crate::wallet_start::find(ctx).await?.topoheight,
+    };
+    let (next, Nonces { top, stable }) = match chain.coin.slots() {
+        Slots::Nonces(account) => (from, Nonces::read(account).await?),
+        Slots::Outputs(_) => (0, Nonces { top: 0, stable: 0 }),
     };
     // After the nonces: what was executed by then is below this or not stable.
     let info = chain.daemons.info().await;
@@ -114,10 +100,11 @@ pub(crate) async fn find(ctx: &Context) -> Result<Reconciliation, Obstacle> {
         return Err(Obstacle::WalletAddress { found, wanted });
     }
     // Before the history: a transaction that is executed in between appears in both, not in neither.
-    let (from, pending) = match chain.has_outputs() {
-        true => outputs::prepare(ctx, wallet.as_ref(), known.watched_topoheight).await?,
-        false => (known.next, Vec::new()),
+    let pending = match chain.has_outputs() {
+        true => wallet.pending_inputs().await,
+        false => Ok(Vec::new()),
     };
+    let pending = pending.map_err(Obstacle::wallet("pending outputs"))?;
     let history = wallet.spends(from).await;
     let history = history.map_err(Obstacle::wallet("history"))?;
     let balance = wallet.balance_atomic().await;
@@ -125,8 +112,10 @@ pub(crate) async fn find(ctx: &Context) -> Result<Reconciliation, Obstacle> {
     let mut finding = Reconciliation {
         problems: wallet_problems(ctx, wallet.as_ref(), &tip).await?,
         spends: Vec::new(),
+        uncertain: Vec::new(),
+        payee_problems: Vec::new(),
         unbooked: Vec::new(),
-        books_nonce: known.next,
+        books_nonce: next,
         stable_nonce: stable,
         top_nonce: top,
         stable_height: tip.stable_height,
@@ -135,14 +124,22 @@ pub(crate) async fn find(ctx: &Context) -> Result<Reconciliation, Obstacle> {
         owed_atomic: known.owed_atomic,
     };
     finding.name_what_waits(&known);
+    // On a chain of outputs only the sending wallet knows the payees, and the finding must not depend
+    // on which wallet is read.
+    let transfers = history
+        .iter()
+        .filter(|_| !chain.has_outputs())
+        .map(|it| (it.hash.to_vec(), it.transfers.clone()));
+    let transfers = transfers.collect();
     match chain.has_outputs() {
         true => {
             finding
                 .explain_outputs(ctx, from, &pending, history)
                 .await?
         }
-        false => finding.explain(ctx, &known, &tip, history).await?,
+        false => finding.explain(ctx, &tip, history).await?,
     }
+    ctx.read(|view| finding.assign_payees(view, &*chain.coin, &transfers, statements))?;
     Ok(finding)
 }
 
@@ -159,7 +156,8 @@ async fn wallet_problems(
     let seen = wallet.topoheight().await;
     let seen = seen.map_err(Obstacle::wallet("topoheight"))?;
     if seen.abs_diff(tip.topoheight) <= ctx.config.wallet_lag_max {
-        return Ok(Vec::new());
+        let problem = crate::wallet_trust::check(ctx, wallet).await.err();
+        return Ok(Vec::from_iter(problem.map(|it| it.to_string())));
     }
     let behind = Obstacle::WalletBehind {
         position: ctx.chain.coin.position_name(),
@@ -190,11 +188,11 @@ impl Reconciliation {
                 self.top_nonce, self.stable_nonce
             ));
         }
-        if self.stable_nonce < known.next && known.is_certain && self.top_nonce < known.next {
+        if self.stable_nonce.max(self.top_nonce) < self.books_nonce {
             self.problems.push(format!(
                 "the chain's next nonce is {}, but the ledger has used all nonces below {}: the \
                  daemon is behind or on a different chain",
-                self.stable_nonce, known.next
+                self.stable_nonce, self.books_nonce
             ));
         }
     }
@@ -203,7 +201,6 @@ impl Reconciliation {
     async fn explain(
         &mut self,
         ctx: &Context,
-        known: &Known,
         tip: &Tip,
         history: Vec<WalletSpend>,
     ) -> Result<(), Obstacle> {
@@ -211,7 +208,7 @@ impl Reconciliation {
         for spend in history {
             by_nonce.insert(spend.nonce, spend);
         }
-        for nonce in known.next..self.stable_nonce {
+        for nonce in self.books_nonce..self.stable_nonce {
             let Some(spend) = by_nonce.remove(&nonce) else {
                 self.problems.push(format!(
                     "nonce {nonce} was used, but the wallet's history has no matching transaction: \
@@ -219,10 +216,6 @@ impl Reconciliation {
                 ));
                 continue;
             };
-            if !known.is_certain && spend.topoheight <= known.watched_topoheight {
-                // The account had a past before the pool did.
-                continue;
-            }
             if spend.transfers.iter().all(|to| to.amount_atomic == 0) {
                 let what = spend.other_use.as_deref();
                 let nothing = format!("no {} transfer", ctx.chain.currency.symbol());
@@ -235,6 +228,7 @@ impl Reconciliation {
                 continue;
             }
             let execution = ctx.chain.execution(spend.hash).await?;
+            let owner = ctx.read(|view| payees::owner(view, &spend.hash))?;
             let is_final = |at: u64| at <= tip.stable_topoheight;
             match execution.filter(|execution| is_final(execution.topoheight)) {
                 Some(execution) => self.spends.push(ExecutedSpend {
@@ -243,7 +237,7 @@ impl Reconciliation {
                     fee_atomic: spend.fee_atomic,
                     block_hash: execution.block_hash.to_vec(),
                     topoheight: execution.topoheight,
-                    payees: ctx.read(|view| paid_to(view, &spend.transfers, &*ctx.chain.coin))?,
+                    payees: owner.as_ref().map(payees::payees_of).unwrap_or_default(),
                     ..ExecutedSpend::default()
                 }),
                 None => self.problems.push(format!(
@@ -255,25 +249,4 @@ impl Reconciliation {
         }
         Ok(())
     }
-}
-
-/// Several transfers to one address are one payee.
-fn paid_to(
-    view: &LedgerView<'_>,
-    transfers: &[SpentTo],
-    coin: &dyn PayoutChain,
-) -> Result<Vec<PaidTo>, StateError> {
-    let mut payees: Vec<PaidTo> = Vec::new();
-    for transfer in transfers.iter().filter(|each| each.amount_atomic > 0) {
-        let address = coin.payee_of(view, transfer)?;
-        let amount_atomic = transfer.amount_atomic;
-        match payees.iter_mut().find(|known| known.address == address) {
-            Some(known) => known.amount_atomic = known.amount_atomic.saturating_add(amount_atomic),
-            None => payees.push(PaidTo {
-                address,
-                amount_atomic,
-            }),
-        }
-    }
-    Ok(payees)
 }

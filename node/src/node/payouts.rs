@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::import::PastRecipient;
+use raftpool_api::dto::import::{PastPayments, PastRecipient};
 use raftpool_api::dto::payout::transfers_of;
+use raftpool_api::dto::reconcile::{StatedTransfer, UncertainTransfer};
 use raftpool_api::dto::rules::{LeftOut, NonceInsight, Simulation};
 use raftpool_api::{BlockOrigin, BlockPayment, Finding, PayoutInsight};
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::PaidTo;
 use raftpool_payout as payout;
 use raftpool_payout::{LeftOutReason, PayoutQueries};
 
@@ -48,11 +50,17 @@ impl PayoutInsight for NodePayouts {
         })
     }
 
-    fn reconciliation(&self) -> BoxFuture<'_, Result<Finding, String>> {
+    fn reconciliation(
+        &self,
+        paid: Vec<StatedTransfer>,
+        write_off: Vec<String>,
+    ) -> BoxFuture<'_, Result<Finding, String>> {
         let queries = self.queries();
         Box::pin(async move {
             let queries = queries.ok_or("this node is not serving yet")?;
-            queries.reconciliation().await.map(found)
+            let paid = paid.into_iter().map(stated).collect();
+            let statements = payout::Statements { paid, write_off };
+            queries.reconciliation_with(&statements).await.map(found)
         })
     }
 
@@ -89,18 +97,30 @@ impl PayoutInsight for NodePayouts {
         })
     }
 
-    fn past_recipients(&self) -> BoxFuture<'_, Result<Vec<PastRecipient>, String>> {
+    fn past_recipients(&self) -> BoxFuture<'_, Result<PastPayments, String>> {
         let queries = self.queries();
         Box::pin(async move {
             let queries = queries.ok_or("this node is not serving yet")?;
-            let recipients = queries.past_recipients().await?.into_iter();
-            Ok(Vec::from_iter(recipients.map(|recipient| PastRecipient {
+            let past = queries.past_recipients().await?;
+            let recipients = past.recipients.into_iter().map(|recipient| PastRecipient {
                 address: recipient.address,
                 data: recipient.data,
                 total_atomic: Decimal(recipient.total_atomic),
                 last_atomic: recipient.last_atomic.into(),
                 last_tx_hash: hex::encode(recipient.last_tx_hash),
-            })))
+            });
+            Ok(PastPayments {
+                recipients: recipients.collect(),
+                unexplained_transactions: past.unexplained_transactions,
+            })
+        })
+    }
+
+    fn defunct_payout_ids(&self) -> BoxFuture<'_, Result<Vec<u64>, String>> {
+        let queries = self.queries();
+        Box::pin(async move {
+            let queries = queries.ok_or("this node is not serving yet")?;
+            queries.defunct_payout_ids().await
         })
     }
 
@@ -114,10 +134,31 @@ impl PayoutInsight for NodePayouts {
     }
 }
 
+fn stated(transfer: StatedTransfer) -> (String, PaidTo) {
+    let paid = PaidTo {
+        address: transfer.address,
+        amount_atomic: u64::try_from(transfer.amount_atomic.0).unwrap_or(u64::MAX),
+    };
+    (transfer.tx_hash, paid)
+}
+
+fn uncertain(transfer: payout::UncertainTransfer) -> (Vec<u8>, UncertainTransfer) {
+    let shown = UncertainTransfer {
+        address: transfer.shown.address,
+        data: transfer.shown.data.unwrap_or_default(),
+        amount_atomic: transfer.shown.amount_atomic.into(),
+        guess: transfer.guess,
+        candidates: transfer.candidates,
+    };
+    (transfer.tx_hash, shown)
+}
+
 fn found(found: payout::Reconciliation) -> Finding {
     Finding {
         problems: found.problems,
         spends: found.spends,
+        uncertain: found.uncertain.into_iter().map(uncertain).collect(),
+        payee_problems: found.payee_problems,
         unbooked: found.unbooked,
         books_nonce: found.books_nonce,
         stable_nonce: found.stable_nonce,

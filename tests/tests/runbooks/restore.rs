@@ -26,8 +26,12 @@ fn addresses() -> Result<[String; 3]> {
 
 /// One share of each address, which finds a block.
 async fn mine(pool: &Pool, password: &str) -> Result<()> {
-    for address in addresses()? {
-        let mut miner = ScriptedMiner::connect(pool.stratum(), &address, "rig", password).await?;
+    mine_with(pool, &addresses()?, password).await
+}
+
+async fn mine_with(pool: &Pool, addresses: &[String], password: &str) -> Result<()> {
+    for address in addresses {
+        let mut miner = ScriptedMiner::connect(pool.stratum(), address, "rig", password).await?;
         mine_block(pool, &mut miner).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.refused);
     }
@@ -35,8 +39,12 @@ async fn mine(pool: &Pool, password: &str) -> Result<()> {
 }
 
 async fn paid_to_each(pool: &Pool) -> Result<Vec<u128>> {
+    paid_to(pool, &addresses()?).await
+}
+
+async fn paid_to(pool: &Pool, addresses: &[String]) -> Result<Vec<u128>> {
     let mut paid_to_each = Vec::new();
-    for address in addresses()? {
+    for address in addresses {
         let miner = pool.api(&format!("/api/v1/miners/{address}")).await?;
         paid_to_each.push(atomic(&miner["paid_atomic"]).context("paid")?);
     }
@@ -66,42 +74,20 @@ async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_thei
 
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> Result<()> {
-    let mut pool = start(hashing_options()).await?;
-    let backups = pool.directory().join("backups");
-    let text = std::fs::read_to_string(pool.config_file())?;
-    let section = format!("[backup]\ndirectory = {backups:?}\nafter_payouts = false\n");
-    std::fs::write(pool.config_file(), text + &section)?;
-    pool.stop_node().await;
-    pool.start_node(&[]).await?;
+    let mut pool = start_with_backups().await?;
     pool.node.apply("schemes = [\"pplns\", \"pps\"]")?;
     let amount = send_coins((&pool).into()).await?;
     follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
     mine(&pool, "scheme=pps").await?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
-    pool.stop_node().await;
-    pool.node.tell(&["backup", "create"], &[])?;
-    let listed = pool.node.tell(&["backup", "list"], &[])?;
-    let newest = listed.lines().rfind(|line| line.contains(": complete, "));
-    let backup = newest
-        .and_then(|line| line.split(':').next())
-        .context("a backup")?
-        .to_owned();
+    let backup = back_up(&mut pool).await?;
 
-    pool.start_node(&[]).await?;
     mine(&pool, "scheme=pps").await?;
     let pplns_block = find_block(&pool).await?;
     mine_until_quiet(&pool).await?;
     let paid = paid_to_each(&pool).await?;
-    pool.kill_node().await;
-    let text = std::fs::read_to_string(pool.config_file())?;
-    let text = text.replace(
-        "data_directory = \"data\"",
-        "id = 2\ndata_directory = \"restored\"",
-    );
-    std::fs::write(pool.config_file(), text)?;
-    pool.node.tell(&["backup", "restore"], &[&backup])?;
-    pool.start_node(&[]).await?;
+    lose_and_restore(&mut pool, &backup).await?;
 
     let through = Through::from(&pool);
     follow_step(through, "payout reconcile", &[]).await?;
@@ -119,6 +105,95 @@ async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> 
         "somebody was paid again"
     );
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<()> {
+    let key = *Address::parse(MINERS[1], Network::Devnet)?.public_key();
+    let with = |data| anyhow::Ok(Address::with_data(key, data, Network::Devnet)?.to_string());
+    let narrow = with(vec![0, 3, 0x12, 0x67])?;
+    let wide = with(vec![0, 5, 0, 0, 0, 0, 0, 0, 0x12, 0x67])?;
+    let map = with(vec![2, 1, 1, 2, b'i', b'd', 0, 2, 9])?;
+    let addresses = [narrow, wide, map];
+    let mut pool = start_with_backups().await?;
+    mine_with(&pool, &addresses[..2], "x").await?;
+    check_paid_exactly(&pool).await?;
+    let backup = back_up(&mut pool).await?;
+    let kept = pool.api("/api/v1/pool").await?["totals"]["payouts"].as_u64();
+    mine_with(&pool, &addresses, "x").await?;
+    mine_until_quiet(&pool).await?;
+    let paid = paid_to(&pool, &addresses).await?;
+    let mut options = Vec::from(["--apply", "--reason", "lost"].map(String::from));
+    for address in &addresses[..2] {
+        let payouts = pool
+            .api(&format!("/api/v1/miners/{address}/payouts"))
+            .await?;
+        let payouts = payouts["items"].as_array().context("payouts")?.iter();
+        for lost in payouts.filter(|it| it["payout"]["id"].as_u64() > kept) {
+            let hash = lost["payout"]["tx_hash"].as_str().context("hash")?;
+            let amount = atomic(&lost["transfer_atomic"]).context("amount")?;
+            options.push(format!("--paid={hash}:{address}:{amount}"));
+        }
+    }
+    let printed = lose_and_restore(&mut pool, &backup).await?;
+    ensure!(printed.contains("payment destinations") && printed.contains("bought coins"));
+
+    let (command, options) = (
+        ["payout", "reconcile"],
+        Vec::from_iter(options.iter().map(|it| &**it)),
+    );
+    let preview = ["raftpool payout reconcile CONFIG"].into_iter();
+    let preview = run_all(Through::from(&pool), preview, &[]).await?;
+    for expected in [
+        format!("candidate: {}", addresses[0]),
+        format!("candidate: {}", addresses[1]),
+        r#"guessed from the data {"id":9}"#.to_owned(),
+    ] {
+        ensure!(preview.contains(&expected), "{preview}");
+    }
+    let rejection = pool.node.refusal(&command, &options[..3])?;
+    ensure!(rejection.contains("cannot be identified"), "{rejection}");
+    pool.node.tell(&command, &options)?;
+    ensure!(paid_to(&pool, &addresses).await? == paid);
+    Ok(())
+}
+
+async fn start_with_backups() -> Result<Pool> {
+    let mut pool = start(hashing_options()).await?;
+    let backups = pool.directory().join("backups");
+    let text = std::fs::read_to_string(pool.config_file())?;
+    let section = format!("[backup]\ndirectory = {backups:?}\nafter_payouts = false\n");
+    std::fs::write(pool.config_file(), text + &section)?;
+    pool.stop_node().await;
+    pool.start_node(&[]).await?;
+    Ok(pool)
+}
+
+async fn back_up(pool: &mut Pool) -> Result<String> {
+    pool.stop_node().await;
+    pool.node.tell(&["backup", "create"], &[])?;
+    let listed = pool.node.tell(&["backup", "list"], &[])?;
+    let newest = listed.lines().rfind(|line| line.contains(": complete, "));
+    let backup = newest
+        .and_then(|line| line.split(':').next())
+        .context("a backup")?
+        .to_owned();
+    pool.start_node(&[]).await?;
+    Ok(backup)
+}
+
+/// Returns what `backup restore` printed.
+async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
+    pool.kill_node().await;
+    let text = std::fs::read_to_string(pool.config_file())?;
+    let text = text.replace(
+        "data_directory = \"data\"",
+        "id = 2\ndata_directory = \"restored\"",
+    );
+    std::fs::write(pool.config_file(), text)?;
+    let printed = pool.node.tell(&["backup", "restore"], &[backup])?;
+    pool.start_node(&[]).await?;
+    Ok(printed)
 }
 
 async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<()> {

@@ -13,10 +13,10 @@ pub struct ReconcileRequest {
     pub author: String,
     /// Reason for the change.
     pub reason: String,
-    /// The transfers of the transactions whose payees are unknown.
+    /// The transfers whose payees are unknown, or wrongly guessed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid: Vec<StatedTransfer>,
-    /// Hashes of such transactions to record without charging any miner.
+    /// Hashes of transactions without known transfers, to record without charging any miner.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub write_off: Vec<String>,
 }
@@ -70,11 +70,29 @@ pub struct Spend {
     pub topoheight: u64,
     /// What the network took for it.
     pub fee_atomic: Decimal,
-    /// The total that it sent, if its payees are unknown and must be stated.
+    /// What it sent to payees that are unknown and must be stated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unexplained_atomic: Option<Decimal>,
-    /// Whom it paid.
+    /// Whom it paid, including guesses.
     pub payees: Vec<PaidTo>,
+    /// Its transfers whose payees are guessed or unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncertain: Vec<UncertainTransfer>,
+}
+
+/// A transfer to an integrated address that the wallet's history does not identify.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UncertainTransfer {
+    /// The plain address.
+    pub address: String,
+    /// The data as JSON text; `null` if the wallet cannot read it.
+    pub data: String,
+    /// The amount.
+    pub amount_atomic: Decimal,
+    /// The address that is charged unless another is stated; null if one must be stated.
+    pub guess: Option<String>,
+    /// Without a guess, some addresses that it may have paid.
+    pub candidates: Vec<String>,
 }
 
 /// A payee of such a transaction.

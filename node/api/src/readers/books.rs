@@ -8,7 +8,7 @@ use crate::dto::Decimal;
 use crate::dto::admin::Source;
 use crate::dto::books::{AccountAmount, AccountsAndReserve};
 use crate::dto::journal::Reserve;
-use crate::dto::reconcile::{PaidTo, Reconciliation, Spend};
+use crate::dto::reconcile::{PaidTo, Reconciliation, Spend, UncertainTransfer};
 use crate::payouts::Finding;
 
 impl AccountsAndReserve {
@@ -56,14 +56,24 @@ impl Reconciliation {
             owed_atomic: found.owed_atomic.into(),
             unbooked: found.unbooked,
             spends: spends
-                .map(|spend| Spend::new(view, spend))
+                .map(|spend| Spend::new(view, spend, &found.uncertain))
                 .collect::<Result<_, _>>()?,
         })
     }
 }
 
 impl Spend {
-    fn new(view: &LedgerView<'_>, spend: ExecutedSpend) -> Result<Self, StateError> {
+    fn new(
+        view: &LedgerView<'_>,
+        spend: ExecutedSpend,
+        uncertain: &[(Vec<u8>, UncertainTransfer)],
+    ) -> Result<Self, StateError> {
+        let own = uncertain.iter().filter(|(hash, _)| *hash == spend.tx_hash);
+        let uncertain = Vec::from_iter(own.map(|(_, transfer)| transfer.clone()));
+        let unknown = uncertain.iter().filter(|it| it.guess.is_none());
+        let unknown_atomic = unknown
+            .map(|it| it.amount_atomic.0)
+            .reduce(u128::saturating_add);
         let mut payees = Vec::new();
         for paid in spend.payees {
             let miner = view.miner(&paid.address)?;
@@ -78,8 +88,11 @@ impl Spend {
             tx_hash: hex::encode(spend.tx_hash),
             topoheight: spend.topoheight,
             fee_atomic: spend.fee_atomic.into(),
-            unexplained_atomic: payees.is_empty().then(|| spend.amount_atomic.into()),
+            unexplained_atomic: unknown_atomic
+                .map(Decimal)
+                .or(payees.is_empty().then(|| spend.amount_atomic.into())),
             payees,
+            uncertain,
         })
     }
 }

@@ -9,7 +9,7 @@ use raftpool_api::control::{Connections, ConnectionsQuery};
 use raftpool_api::dto::ban::NodeBan;
 use raftpool_api::dto::cluster::{ClusterStatus, MemberChange};
 use raftpool_api::dto::drain::DrainStatus;
-use raftpool_api::dto::import::PastRecipient;
+use raftpool_api::dto::import::PastPayments;
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::refusal::RefusedWorker;
 use raftpool_api::dto::rules::{NonceInsight, Simulation};
@@ -177,6 +177,13 @@ impl TokenIssuer for TestIssuer {
         }
     }
 
+    fn check_payee(&self, address: &str, _: &str) -> Result<(), String> {
+        match address.ends_with("unpayable") {
+            true => Err("no wallet can pay it".into()),
+            false => Ok(()),
+        }
+    }
+
     /// A signature is good when its bytes are those at the end of the text.
     fn check_signature_form(&self, signature: &str) -> Result<(), String> {
         let decoded = hex::decode_to_slice(signature, &mut [0; 64]);
@@ -253,7 +260,11 @@ impl PayoutInsight for TestPayouts {
         nonce.clone()
     }
 
-    fn reconciliation(&self) -> BoxFuture<'_, Result<raftpool_api::Finding, String>> {
+    fn reconciliation(
+        &self,
+        _: Vec<raftpool_api::dto::reconcile::StatedTransfer>,
+        _: Vec<String>,
+    ) -> BoxFuture<'_, Result<raftpool_api::Finding, String>> {
         Box::pin(async { Ok(raftpool_api::Finding::default()) })
     }
 
@@ -304,8 +315,8 @@ impl PayoutInsight for TestPayouts {
         Box::pin(async { Ok(WALLET_SURPLUS_ATOMIC.into()) })
     }
 
-    fn past_recipients(&self) -> BoxFuture<'_, Result<Vec<PastRecipient>, String>> {
-        Box::pin(async { Ok(Vec::new()) })
+    fn past_recipients(&self) -> BoxFuture<'_, Result<PastPayments, String>> {
+        Box::pin(async { Ok(PastPayments::default()) })
     }
 
     fn looked_up_to(&self) -> Option<u64> {

@@ -82,9 +82,29 @@ pub trait PayoutChain: Send + Sync + 'static {
     ///
     /// # Errors
     /// When the ledger cannot be read.
-    fn payee_of(&self, _view: &LedgerView<'_>, transfer: &SpentTo) -> Result<String, StateError> {
-        Ok(transfer.address.clone())
+    fn payee_of(
+        &self,
+        _view: &LedgerView<'_>,
+        transfer: &SpentTo,
+    ) -> Result<Attribution, StateError> {
+        Ok(Attribution::Certain(transfer.address.clone()))
     }
+
+    /// Whether an operator may name this address as the payee of such a transfer.
+    fn may_have_paid(&self, transfer: &SpentTo, address: &str) -> bool {
+        transfer.address == address
+    }
+}
+
+/// How well a transfer in a wallet's history identifies its payee.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Attribution {
+    /// It paid this address.
+    Certain(String),
+    /// This address is the likely one, but another may look the same.
+    Guessed(String),
+    /// No address is more likely than all others; these are some that fit.
+    Unknown(Vec<String>),
 }
 
 /// A slot is what the chain lets only one transaction use.

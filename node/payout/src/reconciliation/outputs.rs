@@ -3,29 +3,17 @@
 //! A payout record explains a transaction that spends its anchor and sends exactly its total. Any other
 //! transaction is reported without payees: the operator must name them, or write it off.
 
-use raftpool_coin::payout::{Input, Wallet, WalletSpend};
-use raftpool_ledger::StateError;
-use raftpool_ledger::command::{ExecutedSpend, PaidTo};
-use raftpool_ledger::view::{LedgerView, Payout, PayoutStatus};
+use raftpool_coin::payout::{Input, WalletSpend};
+use raftpool_ledger::command::ExecutedSpend;
+use raftpool_ledger::view::{Payout, PayoutStatus};
 
-use super::{Reconciliation, paid_to};
+use super::Reconciliation;
+use super::payees::{owner, payees_of};
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
 /// The newest payouts that are searched for an explanation, in addition to the open ones.
 const SEARCHED: usize = 256;
-
-/// The topoheight from which the wallet's history concerns this pool, and the outputs being spent.
-pub(super) async fn prepare(
-    ctx: &Context,
-    wallet: &dyn Wallet,
-    watched_topoheight: u64,
-) -> Result<(u64, Vec<Input>), Obstacle> {
-    let first = ctx.read(|view| view.stored_payout(1))?;
-    let from = first.map_or(watched_topoheight, |payout| payout.reserved_height);
-    let pending = wallet.pending_inputs().await;
-    Ok((from, pending.map_err(Obstacle::wallet("pending outputs"))?))
-}
 
 impl Reconciliation {
     pub(super) async fn explain_outputs(
@@ -55,7 +43,7 @@ impl Reconciliation {
         // Explained ones first: recording them frees the amounts that their payouts hold in flight.
         history.sort_by_key(|spend| (explanation(&records, spend).is_none(), spend.topoheight));
         for spend in history {
-            let owner = ctx.read(|view| owner(view, &spend))?;
+            let owner = ctx.read(|view| owner(view, &spend.hash))?;
             let status = owner.as_ref().map(|payout| &payout.status);
             if matches!(status, Some(PayoutStatus::Confirmed { .. })) {
                 continue;
@@ -70,17 +58,14 @@ impl Reconciliation {
                 ));
                 continue;
             };
-            let payees = match owner.as_ref().or_else(|| explanation(&records, &spend)) {
-                Some(payout) => payees_of(payout),
-                None => ctx.read(|view| paid_to(view, &spend.transfers, &*ctx.chain.coin))?,
-            };
+            let record = owner.as_ref().or_else(|| explanation(&records, &spend));
             self.spends.push(ExecutedSpend {
                 nonce: 0,
                 tx_hash: spend.hash.to_vec(),
                 fee_atomic: spend.fee_atomic,
                 block_hash: execution.block_hash.to_vec(),
                 topoheight: execution.topoheight,
-                payees,
+                payees: record.map(payees_of).unwrap_or_default(),
                 inputs: spend.inputs.iter().map(|input| input.to_vec()).collect(),
                 amount_atomic: spend.amount_atomic,
                 is_written_off: false,
@@ -88,11 +73,6 @@ impl Reconciliation {
         }
         Ok(())
     }
-}
-
-fn owner(view: &LedgerView<'_>, spend: &WalletSpend) -> Result<Option<Payout>, StateError> {
-    view.payout_id_of(&spend.hash)?
-        .map_or(Ok(None), |id| view.stored_payout(id))
 }
 
 fn explanation<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Payout> {
@@ -105,12 +85,4 @@ fn explanation<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Pay
         let anchor = payout.inputs.first();
         total == spend.amount_atomic && anchor.is_some_and(|anchor| spend.inputs.contains(anchor))
     })
-}
-
-fn payees_of(payout: &Payout) -> Vec<PaidTo> {
-    let paid = payout.payees.iter().map(|payee| PaidTo {
-        address: payee.address.clone(),
-        amount_atomic: payee.transfer_atomic,
-    });
-    paid.collect()
 }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
-use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, StatedTransfer};
+use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
@@ -29,7 +29,7 @@ pub(crate) struct ReconcileArgs {
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// One transfer of a transaction with unknown payees; repeat for each payee
+    /// The payee of a transfer that is unknown or wrongly guessed; repeat for each transfer
     #[arg(long, value_name = "HASH:ADDRESS:AMOUNT", requires = "apply", value_parser = transfer)]
     paid: Vec<TypedTransfer>,
     /// Record a transaction with unknown payees without charging any miner
@@ -83,6 +83,13 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         return Ok(ExitCode::from(EXIT_IN_THE_WAY));
     }
     if !args.apply {
+        if found
+            .spends
+            .iter()
+            .any(|it| it.unexplained_atomic.is_some())
+        {
+            println!("these transactions cannot be recorded until their unknown payees are stated");
+        }
         println!(
             "{}",
             match (!found.spends.is_empty(), found.is_wanted) {
@@ -141,25 +148,51 @@ fn print_finding(found: &Reconciliation, coin: &PoolCoin) {
             spend.topoheight,
             coin.amount(spend.fee_atomic)
         );
-        if let Some(sent) = &spend.unexplained_atomic {
-            println!(
-                "  {} to unknown payees: use --paid or --write-off",
-                coin.amount(sent.0)
-            );
-        }
-        for payee in &spend.payees {
-            let balance = match payee.balance_atomic {
-                None => "address not in the ledger".to_owned(),
-                Some(balance) => format!("balance {}", coin.amount(balance)),
-            };
-            let amount = coin.amount(payee.amount_atomic);
-            println!("  {amount} to {} ({balance})", payee.address);
-        }
+        print_payees(spend, coin);
     }
     for unbooked in &found.unbooked {
         println!("nothing to record: {}", plain(unbooked));
     }
     for problem in &found.problems {
         println!("blocked: {}", plain(problem));
+    }
+}
+
+fn print_payees(spend: &Spend, coin: &PoolCoin) {
+    if let Some(sent) = spend
+        .unexplained_atomic
+        .as_ref()
+        .filter(|_| spend.uncertain.is_empty())
+    {
+        println!(
+            "  {} to unknown payees: use --paid or --write-off",
+            coin.amount(sent.0)
+        );
+    }
+    for payee in &spend.payees {
+        let balance = match payee.balance_atomic {
+            None => "address not in the ledger".to_owned(),
+            Some(balance) => format!("balance {}", coin.amount(balance)),
+        };
+        let amount = coin.amount(payee.amount_atomic);
+        println!("  {amount} to {} ({balance})", payee.address);
+        let mut uncertain = spend.uncertain.iter();
+        if let Some(guessed) = uncertain.find(|it| it.guess.as_ref() == Some(&payee.address)) {
+            println!(
+                "    guessed from the data {}: if the payee is wrong, name it with --paid",
+                plain(&guessed.data)
+            );
+        }
+    }
+    for unknown in spend.uncertain.iter().filter(|it| it.guess.is_none()) {
+        println!(
+            "  {} to an unknown integrated address of {} with the data {}: name it with --paid",
+            coin.amount(unknown.amount_atomic),
+            unknown.address,
+            plain(&unknown.data)
+        );
+        for candidate in &unknown.candidates {
+            println!("    candidate: {candidate}");
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! whole payout, so they are refused here, before any miner can authorize with them.
 
 mod data;
+mod rebuild;
 
 use std::fmt;
 
@@ -109,7 +110,10 @@ impl Address {
             return Err(AddressError::DataTooLong);
         }
         if !data.is_empty() && data::to_json(&data).is_none() {
-            return Err(AddressError::UnsupportedData);
+            return Err(match data::has_u128(&data) {
+                true => AddressError::U128Data,
+                false => AddressError::UnsupportedData,
+            });
         }
         let kind = if data.is_empty() { NORMAL } else { INTEGRATED };
         let payload = [&key[..], &[kind], &data].concat();
@@ -121,10 +125,28 @@ impl Address {
         Ok(Self { text, key, data })
     }
 
-    /// The integrated address of this key that most likely carries `json`; none unless that is a text
-    /// or a number.
+    /// The integrated address of this key that the official wallet creates for `json`; none if that is
+    /// not valid data.
     pub fn with_json(&self, json: &Value, network: Network) -> Option<Self> {
-        Self::with_data(self.key, data::from_json(json)?, network).ok()
+        Self::with_data(self.key, rebuild::encode(json)?, network).ok()
+    }
+
+    /// Whether only one address of a key can have data that the wallet's history shows as `json`.
+    pub fn has_one_encoding(json: &Value) -> bool {
+        rebuild::has_one_encoding(json)
+    }
+
+    /// Checks that the official wallet can pay it. Parsing does not, because a ledger may hold a balance
+    /// for such an address.
+    ///
+    /// # Errors
+    ///
+    /// When its data contains the 128-bit type, on which the wallet panics.
+    pub fn check_payable(&self) -> Result<(), AddressError> {
+        match data::has_u128(&self.data) {
+            true => Err(AddressError::U128Data),
+            false => Ok(()),
+        }
     }
 
     /// Whether it carries data for the receiver, such as an exchange's deposit id.
@@ -247,6 +269,9 @@ pub enum AddressError {
     /// An integrated address whose data is malformed, or could not be reconciled.
     #[error("the integrated address contains invalid or unsupported data")]
     UnsupportedData,
+    /// An integrated address whose data contains the 128-bit type, whatever the value.
+    #[error("the integrated address contains a 128-bit number, which the XELIS wallet cannot pay")]
+    U128Data,
     /// A kind of address that does not exist today.
     #[error("the address has unknown type {0}")]
     UnknownKind(u8),

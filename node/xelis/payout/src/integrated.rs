@@ -1,44 +1,86 @@
 //! Finding the integrated address that a transfer in the wallet's history paid.
+//!
+//! The history shows the plain address and the data as untagged JSON, in which several addresses of one
+//! key can look alike.
 
 use raftpool_chain::{Address, Network};
-use raftpool_coin::payout::SpentTo;
+use raftpool_coin::payout::{Attribution, SpentTo};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
+use serde_json::Value;
 
 /// Miners read at a time while looking for the integrated addresses of one key.
 const PAGE: usize = 256;
+/// The search ends with this many addresses that look alike.
+const CANDIDATES_MAX: usize = 16;
 
-/// The integrated address that a transfer with data paid. The history hides the types in the data, so it
-/// is looked up among the miners of that key; of several that look alike, the largest balance is charged.
-pub(crate) fn integrated_payee(
+/// The only miner that looks like the transfer, or else the address that the official wallet creates for
+/// its data. Both are guesses if the data has other encodings: the ledger may have lost that miner.
+pub(crate) fn attribute(
     view: &LedgerView<'_>,
     transfer: &SpentTo,
     network: Network,
-) -> Result<Option<String>, StateError> {
-    let data = transfer
-        .data
-        .as_ref()
-        .and_then(|data| data.parse::<serde_json::Value>().ok());
-    let (Some(data), Ok(plain)) = (&data, Address::parse(&transfer.address, network)) else {
-        return Ok(None);
+) -> Result<Attribution, StateError> {
+    if transfer.data.is_none() {
+        return Ok(Attribution::Certain(transfer.address.clone()));
+    }
+    let Some((plain, data)) = parse(transfer, network) else {
+        return Ok(Attribution::Unknown(Vec::new()));
     };
-    let is_match = |text: &str| {
+    let rebuilt = plain.with_json(&data, network).map(|it| it.to_string());
+    let rebuilt = match rebuilt {
+        Some(address) if Address::has_one_encoding(&data) => {
+            return Ok(Attribution::Certain(address));
+        }
+        rebuilt => rebuilt,
+    };
+    let known = look_alikes(view, &plain, &data, network)?;
+    Ok(match (&known[..], rebuilt) {
+        ([only], _) => Attribution::Guessed(only.clone()),
+        ([], Some(rebuilt)) => Attribution::Guessed(rebuilt),
+        _ => Attribution::Unknown(known),
+    })
+}
+
+/// Whether a transfer to `address` would look like this one. If its data cannot be rebuilt, any address
+/// of its key is accepted, so that the operator can always record the transaction (promise P12).
+pub(crate) fn may_have_paid(transfer: &SpentTo, address: &str, network: Network) -> bool {
+    let Some((plain, data)) = parse(transfer, network) else {
+        return transfer.address == address;
+    };
+    Address::parse_payee(address, network).is_ok_and(|payee| {
+        payee.public_key() == plain.public_key()
+            && (payee.data_json().as_ref() == Some(&data)
+                || plain.with_json(&data, network).is_none())
+    })
+}
+
+fn parse(transfer: &SpentTo, network: Network) -> Option<(Address, Value)> {
+    let data = transfer.data.as_ref()?.parse().ok()?;
+    Some((Address::parse(&transfer.address, network).ok()?, data))
+}
+
+fn look_alikes(
+    view: &LedgerView<'_>,
+    plain: &Address,
+    data: &Value,
+    network: Network,
+) -> Result<Vec<String>, StateError> {
+    let is_match = |text: &&String| {
         Address::parse_payee(text, network).is_ok_and(|address| {
             address.public_key() == plain.public_key() && address.data_json().as_ref() == Some(data)
         })
     };
-    let (mut best, mut after) = (None, plain.key_prefix().to_owned());
-    loop {
+    let (mut found, mut after) = (Vec::new(), plain.key_prefix().to_owned());
+    while found.len() < CANDIDATES_MAX {
         let mut page = view.miners(Some(&after), PAGE)?;
         page.retain(|miner| miner.address.starts_with(plain.key_prefix()));
-        let matches = page.iter().filter(|miner| is_match(&miner.address));
-        let matches = matches.map(|miner| (miner.balance_atomic, miner.address.clone()));
-        best = best.max(matches.max());
+        found.extend(page.iter().map(|it| &it.address).filter(is_match).cloned());
         match page.pop() {
             Some(last) if page.len() + 1 == PAGE => after = last.address,
             _ => break,
         }
     }
-    let likely = || Some(plain.with_json(data, network)?.to_string());
-    Ok(best.map(|(_, address)| address).or_else(likely))
+    found.truncate(CANDIDATES_MAX);
+    Ok(found)
 }

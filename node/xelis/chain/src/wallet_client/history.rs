@@ -162,10 +162,34 @@ fn transfers_of(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletS
         transfers: of_coin
             .map(|transfer| SpentTo {
                 address: transfer.destination,
-                data: Some(transfer.extra_data["data"].clone()).filter(|data| !data.is_null()),
+                // Data that could not be decrypted is null, and must not pass for a plain transfer.
+                data: (!transfer.extra_data.is_null()).then(|| transfer.extra_data["data"].clone()),
                 amount_atomic: transfer.amount,
             })
             .collect(),
         other_use: None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn data_that_cannot_be_decrypted_does_not_pass_for_a_plain_transfer() {
+        let shown = [
+            json!(null),
+            json!({"data": 7, "flag": "private"}),
+            json!({"data": null, "flag": "failed"}),
+        ];
+        let transfers = shown.map(|extra_data| {
+            json!({"destination": "a", "asset": NATIVE_ASSET, "amount": 1, "extra_data": extra_data})
+        });
+        let outgoing = json!({"transfers": transfers, "fee": 1, "nonce": 0});
+        let spend = transfers_of(Hash([0; 32]), 1, &outgoing).unwrap();
+        let data = Vec::from_iter(spend.transfers.into_iter().map(|it| it.data));
+        assert_eq!(data, [None, Some(json!(7)), Some(Value::Null)]);
+    }
 }

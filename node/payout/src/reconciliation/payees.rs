@@ -1,0 +1,293 @@
+//! The payees of a transaction that no payout record explains.
+//!
+//! A wallet's history may show the same data for several addresses, or no payees at all. A guess is
+//! always reported, and the operator's statement overrides it. Without a single likely payee, nothing can
+//! be recorded until the operator names one: a wrong one would pay for another's payout (promise P3).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raftpool_coin::payout::{Attribution, PayoutChain, SpentTo};
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::{ExecutedSpend, PaidTo};
+use raftpool_ledger::view::{LedgerView, Payout};
+
+use super::Reconciliation;
+
+/// What the operator states about the transactions that the ledger lacks.
+#[derive(Debug, Clone, Default)]
+pub struct Statements {
+    /// Transfers, each with the hash of its transaction in hexadecimal.
+    pub paid: Vec<(String, PaidTo)>,
+    /// Hashes of transactions with unknown payees, to record without charging any miner.
+    pub write_off: Vec<String>,
+}
+
+/// A transfer whose payee the wallet's history does not identify, and the operator has not named.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UncertainTransfer {
+    /// Its transaction.
+    pub tx_hash: Vec<u8>,
+    /// The transfer as the history shows it.
+    pub shown: SpentTo,
+    /// The address that is charged unless the operator names another; none if one must be named.
+    pub guess: Option<String>,
+    /// Without a guess, some addresses that it may have paid.
+    pub candidates: Vec<String>,
+}
+
+struct Transfer<'a> {
+    /// The position of its transaction among the spends.
+    position: usize,
+    shown: &'a SpentTo,
+    attribution: Attribution,
+    named: Option<String>,
+}
+
+impl<'a> Transfer<'a> {
+    fn appearance(&self) -> (&'a str, Option<&'a str>) {
+        (&self.shown.address, self.shown.data.as_deref())
+    }
+}
+
+/// The payout of which this transaction is a variant.
+pub(super) fn owner(view: &LedgerView<'_>, hash: &[u8; 32]) -> Result<Option<Payout>, StateError> {
+    view.payout_id_of(hash)?
+        .map_or(Ok(None), |id| view.stored_payout(id))
+}
+
+pub(super) fn payees_of(payout: &Payout) -> Vec<PaidTo> {
+    let paid = payout.payees.iter().map(|payee| PaidTo {
+        address: payee.address.clone(),
+        amount_atomic: payee.transfer_atomic,
+    });
+    paid.collect()
+}
+
+impl Reconciliation {
+    /// Fills in the payees of the spends that have none, from the history's transfers by hash.
+    pub(super) fn assign_payees(
+        &mut self,
+        view: &LedgerView<'_>,
+        coin: &dyn PayoutChain,
+        history: &BTreeMap<Vec<u8>, Vec<SpentTo>>,
+        statements: &Statements,
+    ) -> Result<(), StateError> {
+        self.check_hashes(view, statements)?;
+        let mut transfers = Vec::new();
+        for (position, spend) in self.spends.iter_mut().enumerate() {
+            if !spend.payees.is_empty() {
+                continue;
+            }
+            let mut own = Vec::new();
+            let shown = history.get(&spend.tx_hash).into_iter().flatten();
+            for shown in shown.filter(|it| it.amount_atomic > 0) {
+                own.push(Transfer {
+                    position,
+                    shown,
+                    attribution: coin.payee_of(view, shown)?,
+                    named: None,
+                });
+            }
+            let stated = match own.is_empty() {
+                true => state_all(spend, statements),
+                false => name_transfers(&spend.tx_hash, &mut own, coin, statements),
+            };
+            self.payee_problems.extend(stated.err());
+            transfers.append(&mut own);
+        }
+        withdraw_doubtful_guesses(&mut transfers);
+        transfers.into_iter().for_each(|it| self.assign(it));
+        Ok(())
+    }
+
+    /// A mistyped hash must not leave a guess in force. One that the ledger has is accepted, so that an
+    /// interrupted reconciliation can be repeated as it was.
+    fn check_hashes(
+        &mut self,
+        view: &LedgerView<'_>,
+        statements: &Statements,
+    ) -> Result<(), StateError> {
+        let paid = statements.paid.iter().map(|(hash, _)| hash);
+        for text in BTreeSet::from_iter(paid.chain(&statements.write_off)) {
+            let mut hash = [0; 32];
+            let is_known = hex::decode_to_slice(text.trim(), &mut hash).is_ok()
+                && (self.spends.iter().any(|it| it.tx_hash == hash)
+                    || view.payout_id_of(&hash)?.is_some());
+            if !is_known {
+                let problem = format!("{text} is not the hash of a listed transaction");
+                self.payee_problems.push(problem);
+            }
+        }
+        Ok(())
+    }
+
+    fn assign(&mut self, transfer: Transfer<'_>) {
+        let spend = &mut self.spends[transfer.position];
+        let SpentTo {
+            address,
+            amount_atomic,
+            ..
+        } = transfer.shown;
+        let (guess, candidates) = match (transfer.named, transfer.attribution) {
+            (Some(payee), _) | (None, Attribution::Certain(payee)) => {
+                return add_payee(&mut spend.payees, payee, *amount_atomic);
+            }
+            (None, Attribution::Guessed(payee)) => (Some(payee), Vec::new()),
+            (None, Attribution::Unknown(candidates)) => (None, candidates),
+        };
+        match &guess {
+            Some(payee) => add_payee(&mut spend.payees, payee.clone(), *amount_atomic),
+            None => self.payee_problems.push(format!(
+                "transaction {} sent {amount_atomic} atomic units to an integrated address of \
+                 {address} that cannot be identified: state its payee",
+                hex::encode(&spend.tx_hash)
+            )),
+        }
+        self.uncertain.push(UncertainTransfer {
+            tx_hash: spend.tx_hash.clone(),
+            shown: transfer.shown.clone(),
+            guess,
+            candidates,
+        });
+    }
+}
+
+impl Statements {
+    fn paid_by<'a>(&'a self, tx_hash: &'a [u8]) -> impl Iterator<Item = &'a PaidTo> {
+        let own = self.paid.iter().filter(|(text, _)| is_hash(text, tx_hash));
+        own.map(|(_, paid)| paid)
+    }
+
+    fn writes_off(&self, tx_hash: &[u8]) -> bool {
+        self.write_off.iter().any(|text| is_hash(text, tx_hash))
+    }
+}
+
+fn is_hash(text: &str, tx_hash: &[u8]) -> bool {
+    hex::decode(text.trim()).is_ok_and(|bytes| bytes == tx_hash)
+}
+
+/// Completes a transaction of which the wallet knows only the total.
+fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
+    let mut payees = Vec::new();
+    let mut total = 0_u128;
+    for paid in statements.paid_by(&spend.tx_hash) {
+        add_payee(&mut payees, paid.address.clone(), paid.amount_atomic);
+        total += u128::from(paid.amount_atomic);
+    }
+    let (hash, sent) = (hex::encode(&spend.tx_hash), spend.amount_atomic);
+    match (payees.is_empty(), statements.writes_off(&spend.tx_hash)) {
+        (true, true) => spend.is_written_off = true,
+        (false, false) if total == u128::from(sent) => spend.payees = payees,
+        (false, false) => {
+            return Err(format!(
+                "transaction {hash} sent {sent} atomic units, but its stated transfers add up to \
+                 {total}"
+            ));
+        }
+        _ => {
+            return Err(format!(
+                "transaction {hash} has unknown payees: either state them or write it off"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Each statement names one transfer of the same amount that the address can have received.
+fn name_transfers(
+    tx_hash: &[u8],
+    transfers: &mut [Transfer<'_>],
+    coin: &dyn PayoutChain,
+    statements: &Statements,
+) -> Result<(), String> {
+    let hash = hex::encode(tx_hash);
+    if statements.writes_off(tx_hash) {
+        return Err(format!(
+            "transaction {hash} cannot be written off, because the wallet lists its transfers"
+        ));
+    }
+    for paid in statements.paid_by(tx_hash) {
+        let (address, amount_atomic) = (&paid.address, paid.amount_atomic);
+        let matching = transfers.iter_mut().find(|it| {
+            it.named.is_none()
+                && it.shown.amount_atomic == amount_atomic
+                && coin.may_have_paid(it.shown, address)
+        });
+        let Some(transfer) = matching else {
+            return Err(format!(
+                "transaction {hash} has no further transfer of {amount_atomic} atomic units that \
+                 can have paid {address}"
+            ));
+        };
+        transfer.named = Some(address.clone());
+    }
+    Ok(())
+}
+
+/// A payout pays an address once, so transfers that look alike within one transaction reveal a second
+/// address. So does a statement that contradicts a guess. No transfer that looks like these is guessed.
+fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
+    let (mut seen, mut doubtful) = (BTreeSet::new(), BTreeSet::new());
+    for transfer in transfers.iter() {
+        let Attribution::Guessed(guess) = &transfer.attribution else {
+            continue;
+        };
+        let is_repeated = !seen.insert((transfer.position, transfer.appearance()));
+        if is_repeated || transfer.named.as_ref().is_some_and(|it| it != guess) {
+            doubtful.insert(transfer.appearance());
+        }
+    }
+    for transfer in transfers {
+        if let Attribution::Guessed(guess) = &transfer.attribution
+            && doubtful.contains(&transfer.appearance())
+        {
+            transfer.attribution = Attribution::Unknown(vec![guess.clone()]);
+        }
+    }
+}
+
+/// Several transfers to one address are one payee.
+fn add_payee(payees: &mut Vec<PaidTo>, address: String, amount_atomic: u64) {
+    match payees.iter_mut().find(|known| known.address == address) {
+        Some(known) => known.amount_atomic = known.amount_atomic.saturating_add(amount_atomic),
+        None => payees.push(PaidTo {
+            address,
+            amount_atomic,
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_payees_are_stated_in_full_or_written_off_but_not_both() {
+        let state = |amounts: &[u64], write_off: &[String]| {
+            let mut spend = ExecutedSpend {
+                tx_hash: vec![0xab],
+                amount_atomic: 10,
+                ..ExecutedSpend::default()
+            };
+            let transfer = |amount: &u64| {
+                let paid = PaidTo {
+                    address: format!("miner{amount}"),
+                    amount_atomic: *amount,
+                };
+                ("AB".to_owned(), paid)
+            };
+            let statements = Statements {
+                paid: amounts.iter().map(transfer).collect(),
+                write_off: write_off.to_vec(),
+            };
+            state_all(&mut spend, &statements).ok()?;
+            Some((spend.payees.len(), spend.is_written_off))
+        };
+        assert_eq!(state(&[4, 6], &[]), Some((2, false)));
+        assert_eq!(state(&[], &["ab".into()]), Some((0, true)));
+        assert_eq!(state(&[4], &[]), None);
+        assert_eq!(state(&[], &["cd".into()]), None);
+        assert_eq!(state(&[10], &["ab".into()]), None);
+    }
+}
