@@ -1,0 +1,710 @@
+//! The restore property (promises P3, P4 and P12), for any coin.
+//!
+//! A random history has a backup at any point, and loses its cluster at any later one. After any wait, an
+//! operator follows the runbook and the pool goes on. The chain's own transfers and balance then show that
+//! nobody received more than they earned or was charged for another's payment.
+//!
+//! The including module names the payout crate `service`. `RAFTPOOL_TEST_SEED` repeats one history.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use raftpool_coin::payout::PayoutCoin;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinParams};
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::*;
+use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, Sale};
+use raftpool_ledger::testing::*;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
+
+use super::service::testing::{
+    Context, ControlLoop, PayoutDriver, Scanner, alarms_of, queries, surplus_atomic,
+};
+use super::service::{PayoutConfig, PayoutParts, Reconciliation, Statements};
+
+const SEEDS: u64 = 100;
+/// Enough for an execution to become stable on every test chain.
+const STABLE_BLOCKS: u64 = 25;
+const HOUR_MS: u64 = 3_600_000;
+
+/// A chain with the pool's wallet.
+pub(super) trait Network {
+    /// When the pool is created: over a minute after the wallet's own past.
+    const CREATED_AT_MS: u64;
+
+    /// A wallet that has paid one of the miners before the pool existed, or a new one.
+    fn new(has_past: bool) -> Self;
+    fn coin(&self) -> PayoutCoin;
+    /// The operator's address, then those of the miners.
+    fn addresses() -> Vec<String>;
+    fn mine(&self, blocks: u64);
+    fn height(&self) -> u64;
+    /// Pays the wallet at least this much in a new block.
+    fn receive(&self, amount_atomic: u64) -> Income;
+    fn drop_pending(&self);
+    /// The wallet of the next [`Self::coin`] knows nothing below this height.
+    fn restore_wallet(&self, height: u64);
+    /// The wallet's executed transactions, oldest first.
+    fn transactions(&self) -> Vec<Transaction>;
+    /// What the wallet's address holds according to the chain.
+    fn balance_atomic(&self) -> u64;
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Income {
+    pub(super) hash: [u8; 32],
+    pub(super) height: u64,
+    pub(super) amount_atomic: u64,
+}
+
+pub(super) struct Transaction {
+    pub(super) hash: [u8; 32],
+    pub(super) fee_atomic: u64,
+    pub(super) transfers: Vec<(String, u64)>,
+}
+
+/// How often the histories met each situation, so that a test can reject a generator that misses one.
+type Coverage = BTreeMap<&'static str, u32>;
+
+pub(super) async fn check<N: Network>(also_expected: &[&str]) {
+    let chosen = std::env::var("RAFTPOOL_TEST_SEED").ok();
+    let chosen = chosen.map(|seed| seed.parse::<u64>().unwrap());
+    let mut coverage = Coverage::new();
+    for seed in chosen.map_or(0..=SEEDS - 1, |seed| seed..=seed) {
+        println!("seed {seed}");
+        let mut pool = Pool::<N>::new(seed);
+        pool.run().await;
+        for situation in pool.situations {
+            *coverage.entry(situation).or_default() += 1;
+        }
+    }
+    println!("{coverage:#?}");
+    let expected = [
+        "a backup of the very start",
+        "a backup of the previous version",
+        "a lost payout",
+        "a lost payment to the operator",
+        "a lost block",
+        "a lost import",
+        "a lost sale",
+        "an incomplete wallet",
+    ];
+    for situation in expected.iter().chain(also_expected) {
+        let is_covered = chosen.is_some() || coverage.contains_key(situation);
+        assert!(is_covered, "no history has {situation}");
+    }
+}
+
+struct Time(AtomicU64);
+
+impl Clock for Time {
+    fn now_ms(&self) -> u64 {
+        self.0.load(Relaxed)
+    }
+}
+
+/// What really happened, which the operator can look up outside of the ledger.
+#[derive(Default)]
+struct Records {
+    /// With the finder and the time.
+    blocks: Vec<(Income, String, u64)>,
+    imports: BTreeMap<String, u64>,
+    reserve_atomic: u64,
+    sales: Vec<Sale>,
+}
+
+struct Leader {
+    driver: PayoutDriver,
+    scanner: Scanner,
+}
+
+struct Pool<N> {
+    network: N,
+    params: CoinParams,
+    addresses: Vec<String>,
+    ledger: Arc<MemoryCluster>,
+    time: Arc<Time>,
+    leader: Option<Leader>,
+    random: u64,
+    records: Records,
+    past_transactions: usize,
+    past_balance_atomic: u64,
+    situations: BTreeSet<&'static str>,
+}
+
+/// The history.
+impl<N: Network> Pool<N> {
+    fn new(seed: u64) -> Self {
+        let network = N::new(seed.is_multiple_of(3));
+        let mut pool = Self {
+            params: network.coin().chain.params(),
+            addresses: N::addresses(),
+            ledger: Arc::default(),
+            time: Arc::new(Time(N::CREATED_AT_MS.into())),
+            leader: None,
+            random: seed,
+            records: Records::default(),
+            past_transactions: network.transactions().len(),
+            past_balance_atomic: network.balance_atomic(),
+            situations: BTreeSet::new(),
+            network,
+        };
+        let mut version = COMMAND_VERSION;
+        if pool.below(5) == 0 {
+            pool.situations.insert("a backup of the previous version");
+            version = SALES_VERSION;
+        }
+        pool.create(version);
+        pool
+    }
+
+    fn create(&self, version: u32) {
+        let chain = self.network.coin().chain;
+        let gateway = GatewaySettings {
+            max_minor: sample_gateway().approval_above_minor,
+            ..sample_gateway()
+        };
+        let settings = Settings {
+            network: chain.network(),
+            pool_address: chain.pool_address().into(),
+            solo_fee_bps: 1_000,
+            payout_threshold_atomic: self.coins(1) / 100,
+            payout_interval_ms: 1_000,
+            payout_payees_max: self.params.payees_max,
+            gateway: Some(gateway.into()),
+            ..sample_settings()
+        };
+        self.done(Body::FinalizeVersion(FinalizeVersion {
+            version,
+            reason: "test".into(),
+            term: 1,
+        }));
+        if self.params.id.is_default() {
+            return self.done(change_settings(settings));
+        }
+        let default = compose("test", self.now_ms(), change_settings(sample_settings()));
+        self.ledger.propose_now(default).unwrap();
+        let coin = Coin {
+            name: "other".into(),
+            display_name: "Other".into(),
+            params: self.params,
+        };
+        self.done(add_coin(coin.to_definition(), settings));
+    }
+
+    async fn run(&mut self) {
+        let before = self.below(30).saturating_sub(5);
+        if before == 0 {
+            self.situations.insert("a backup of the very start");
+        }
+        for _ in 0..before {
+            self.event(true).await;
+        }
+        let backup = self.ledger.state();
+        for _ in 0..self.below(50) {
+            self.event(true).await;
+        }
+        if self.below(3) == 0 {
+            // The loss comes while a payout is on its way.
+            self.network.mine(STABLE_BLOCKS);
+            self.settle_blocks();
+            self.work(8).await;
+        }
+        self.leader = None;
+        self.wait_after_loss();
+        self.ledger = Arc::new(MemoryCluster::with_state(backup));
+        self.follow_runbook().await;
+        for _ in 0..self.below(15) {
+            self.event(false).await;
+        }
+        self.pay_everybody().await;
+        self.check_outcome();
+    }
+
+    async fn event(&mut self, may_sell: bool) {
+        let miner = 1 + self.below(self.addresses.len() as u64 - 1);
+        let miner = self.addresses[miner as usize].clone();
+        let amount_atomic = self.coins(1) + self.below(self.coins(3));
+        match self.below(20) {
+            0..=3 => self.find_block(miner, amount_atomic),
+            4..=5 if !self.records.imports.contains_key(&miner) => {
+                let amount_atomic = self.deposit(amount_atomic).await;
+                self.import(&miner, amount_atomic);
+                self.records.imports.insert(miner, amount_atomic);
+            }
+            6 => {
+                let amount_atomic = self.deposit(amount_atomic).await;
+                self.done(move_funds(
+                    Account::Deposits,
+                    Account::Reserve,
+                    amount_atomic,
+                ));
+                self.records.reserve_atomic += amount_atomic;
+            }
+            7..=8 => self.withdraw(),
+            9..=10 if may_sell => self.sell(),
+            11..=13 => {
+                let blocks = 1 + self.below(2 * STABLE_BLOCKS);
+                self.network.mine(blocks);
+                self.settle_blocks();
+            }
+            _ => {
+                let steps = 1 + self.below(8);
+                self.work(steps).await;
+            }
+        }
+        self.time.0.fetch_add(1_000, Relaxed);
+    }
+
+    fn find_block(&mut self, miner: String, amount_atomic: u64) {
+        let income = self.network.receive(amount_atomic);
+        let share = Share {
+            scheme: Scheme::Solo.into(),
+            height: income.height,
+            ..sample_share(&miner, 1_000, 10)
+        };
+        self.done(record_block(income.hash, income.height, share));
+        self.records.blocks.push((income, miner, self.now_ms()));
+    }
+
+    fn settle_blocks(&self) {
+        let maturing = self.view(|view| view.blocks_maturing());
+        for (income, ..) in &self.records.blocks {
+            let is_stable = income.height + STABLE_BLOCKS <= self.network.height();
+            if is_stable && maturing.iter().any(|block| block.hash == income.hash) {
+                let amount_atomic = income.amount_atomic;
+                self.done(settle_block(income.hash, amount_atomic, income.height));
+            }
+        }
+    }
+
+    /// The admin API compares a deposit with the wallet before it proposes it.
+    async fn deposit(&mut self, amount_atomic: u64) -> u64 {
+        let income = self.network.receive(amount_atomic);
+        let context = self.leader().driver.context();
+        surplus_atomic(&context).await.ok();
+        income.amount_atomic
+    }
+
+    fn import(&self, miner: &str, amount_atomic: u64) {
+        self.done(Body::ImportBalances(ImportBalances {
+            balances: vec![OpeningBalance {
+                miner: miner.into(),
+                amount_atomic,
+                threshold_atomic: 0,
+            }],
+            reason: "test".into(),
+            is_undo: false,
+        }));
+    }
+
+    /// The operator asks for all the fees and bought coins that the ledger shows; it may reject that.
+    fn withdraw(&self) {
+        let (fees, accounts) = self.view(|view| Ok((view.pool_fees()?, view.accounts()?)));
+        self.propose(Body::WithdrawFees(WithdrawFees {
+            miner: self.addresses[0].clone(),
+            amount_atomic: fees.available_atomic,
+            number: fees.next_withdrawal,
+            reason: "test".into(),
+        }));
+        self.propose(Body::MoveFunds(MoveFunds {
+            from: Account::Bought.into(),
+            to: Account::Mature.into(),
+            miner: self.addresses[0].clone(),
+            amount_atomic: accounts.bought_atomic.try_into().unwrap(),
+            reason: "test".into(),
+            allows_debt: false,
+        }));
+    }
+
+    /// The first miner with a balance chooses fiat, and sells from then on.
+    fn sell(&mut self) {
+        let miners = self.view(|view| view.miners(None, usize::MAX));
+        let sold = self.records.sales.first().map(|sale| &sale.miner);
+        let seller = miners.into_iter().find(|miner| {
+            miner.balance_atomic >= self.coins(1)
+                && miner.address != self.addresses[0]
+                && sold.is_none_or(|seller| *seller == miner.address)
+        });
+        let Some(seller) = seller.map(|miner| miner.address) else {
+            return;
+        };
+        if self.view(|view| view.user(1)).is_none() {
+            self.choose_fiat(&seller);
+        }
+        let now_ms = self.now_ms();
+        self.done(sample_price("USD", 10_000_000_000, now_ms));
+        if self.view(|view| view.sale_quote(&seller, now_ms)).is_ok() {
+            let id = self.view(|view| view.next_sale_id());
+            self.done(reserve_sale(id, &seller));
+            self.done(attempt_sale(id, 1));
+            self.done(note_sale(id, SaleResult::Paid));
+            self.records.sales.extend(self.view(|view| view.sale(id)));
+        }
+    }
+
+    fn choose_fiat(&self, miner: &str) {
+        self.done(register_user(1, "farm", "session"));
+        self.done(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: miner.into(),
+            session_hash: vec![1; 32],
+            challenge: vec![1; 16],
+            expires_at_ms: self.now_ms() + 60_000,
+        }));
+        let proof = AddressProof {
+            miner: miner.into(),
+            owner_session_hash: vec![1; 32],
+        };
+        self.done(as_user("session", Change::OwnAddress(proof)));
+        self.done(sample_destination("session", miner, Provider::Paypal, 1));
+        self.done(confirm_destination(miner, 1));
+    }
+
+    fn wait_after_loss(&mut self) {
+        if self.below(3) == 0 {
+            self.network.drop_pending();
+        }
+        let blocks = [0, 0, 1, 10, STABLE_BLOCKS, 200][self.below(6) as usize];
+        self.network.mine(blocks);
+        let hours = self.below(72);
+        self.time.0.fetch_add(1_000 + hours * HOUR_MS, Relaxed);
+    }
+}
+
+/// The runbook.
+impl<N: Network> Pool<N> {
+    async fn follow_runbook(&mut self) {
+        self.done(Body::BeginAnew(BeginAnew {
+            version: COMMAND_VERSION,
+            reason: "restored".into(),
+        }));
+        self.pause(true, true);
+        // Only the funding can expose a wallet of outputs that was restored from too recent a height.
+        let has_funding = self.view(|view| view.wallet_history()).funding.is_some();
+        if self.below(3) == 0 && (has_funding || self.params.id.is_default()) {
+            self.situations.insert("an incomplete wallet");
+            let height = self.below(self.network.height() + 1);
+            self.network.restore_wallet(height);
+        }
+        let is_gateway_first = self.below(2) == 0;
+        if is_gateway_first {
+            self.reconcile_gateways();
+        }
+        self.reconcile().await;
+        if !is_gateway_first {
+            self.reconcile_gateways();
+        }
+        self.repeat_lost_credits();
+        self.pause(false, false);
+    }
+
+    fn reconcile_gateways(&mut self) {
+        for sale in self.records.sales.clone() {
+            if self.view(|view| view.sale_by_key(&sale.key)).is_none() {
+                self.situations.insert("a lost sale");
+                self.done(record_sale(&sale, SaleState::Paid));
+            }
+        }
+        for provider in PROVIDERS {
+            self.done(reconcile_gateway(provider, self.now_ms(), &[]));
+            self.done(pause_gateway(provider, false));
+        }
+    }
+
+    /// Repeats `payout reconcile` until nothing blocks it. What waiting does not cure is the wallet's.
+    async fn reconcile(&mut self) {
+        let mut last = None;
+        for attempt in 0..8 {
+            self.settle_blocks();
+            let steps = self.below(6);
+            self.work(steps).await;
+            let queries = queries(&self.leader().driver);
+            match queries.reconciliation().await {
+                Ok(preview) if preview.problems.is_empty() => {
+                    let statements = self.look_up_payees(&preview);
+                    let found = queries.reconciliation_with(&statements).await.unwrap();
+                    if self.record(found) {
+                        return;
+                    }
+                }
+                blocked => last = Some(blocked),
+            }
+            if attempt == 3 {
+                self.network.restore_wallet(0);
+                self.leader = None;
+            }
+            self.network.mine(STABLE_BLOCKS);
+        }
+        panic!("reconciliation stays blocked: {last:#?}");
+    }
+
+    /// The operator consults the logs only about what the preview marks.
+    fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
+        let (mut statements, mut is_needed) = (Statements::default(), false);
+        for transaction in self.network.transactions() {
+            let hash = transaction.hash;
+            let Some(spend) = preview.spends.iter().find(|it| it.tx_hash == hash) else {
+                continue;
+            };
+            let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
+            let is_unknown = spend.payees.is_empty() && marked.is_empty();
+            for (address, amount_atomic) in transaction.transfers {
+                let mark = marked
+                    .iter()
+                    .find(|it| it.shown.amount_atomic == amount_atomic);
+                let situation = match mark.map(|it| it.guess.as_ref()) {
+                    None if !is_unknown => continue,
+                    None => "unknown payees",
+                    Some(None) => "an ambiguous payee",
+                    Some(Some(guess)) if *guess == address => "a right guess",
+                    Some(Some(_)) => "a wrong guess",
+                };
+                self.situations.insert(situation);
+                is_needed |= situation != "a right guess";
+                let paid = PaidTo {
+                    address,
+                    amount_atomic,
+                };
+                statements.paid.push((hex::encode(hash), paid));
+            }
+        }
+        match is_needed {
+            true => statements,
+            false => Statements::default(),
+        }
+    }
+
+    /// False if an unsigned payout had to be cancelled first, as the rejection tells the operator.
+    fn record(&mut self, found: Reconciliation) -> bool {
+        assert!(found.payee_problems.is_empty(), "{found:#?}");
+        for spend in found.spends.into_iter().map(Some).chain([None]) {
+            if let Some(spend) = &spend {
+                self.situations.insert("a lost payout");
+                if spend
+                    .payees
+                    .iter()
+                    .any(|it| it.address == self.addresses[0])
+                {
+                    self.situations.insert("a lost payment to the operator");
+                }
+            }
+            let outcome = self.propose(Body::ReconcilePayouts(ReconcilePayouts {
+                is_complete: spend.is_none(),
+                spend,
+                stable_height: found.stable_height,
+                reason: "test".into(),
+            }));
+            if outcome != Outcome::Done {
+                let open = self.view(|view| view.open_payouts());
+                let unsigned = open.iter().find(|it| it.variants.is_empty());
+                self.done(Body::ReleasePayout(ReleasePayout {
+                    payout_id: unsigned.unwrap_or_else(|| panic!("{outcome:?}")).id,
+                    reason: "test".into(),
+                    term: 1,
+                    is_manual: true,
+                }));
+                return false;
+            }
+        }
+        true
+    }
+
+    fn repeat_lost_credits(&mut self) {
+        for (income, miner, mined_at_ms) in self.records.blocks.clone() {
+            if self.view(|view| view.block(&income.hash)).is_some() {
+                continue;
+            }
+            self.situations.insert("a lost block");
+            self.done(Body::ReportBlock(ReportBlock {
+                hash: income.hash.to_vec(),
+                height: income.height,
+                topoheight: income.height,
+                amount_atomic: income.amount_atomic,
+            }));
+            self.done(Body::AdoptBlock(AdoptBlock {
+                hash: income.hash.to_vec(),
+                scheme: Scheme::Solo.into(),
+                miner,
+                mined_at_ms,
+                network_difficulty: vec![10],
+                reason: "test".into(),
+                ..AdoptBlock::default()
+            }));
+        }
+        self.settle_blocks();
+        for (miner, amount_atomic) in &self.records.imports {
+            if self.view(|view| view.opening_balance(miner)).is_none() {
+                self.situations.insert("a lost import");
+                self.import(miner, *amount_atomic);
+            }
+        }
+        let deposited = self.records.imports.values().sum::<u64>() + self.records.reserve_atomic;
+        let recorded = self.view(|view| view.accounts()).deposits_atomic;
+        let lost_atomic = deposited - u64::try_from(recorded).unwrap();
+        if lost_atomic > 0 {
+            self.done(move_funds(Account::Deposits, Account::Reserve, lost_atomic));
+        }
+    }
+
+    /// A transaction of the lost cluster may execute after the reconciliation, which pauses payouts
+    /// again. The last block makes a payout due, which is when the pool notices that.
+    async fn pay_everybody(&mut self) {
+        self.network.mine(STABLE_BLOCKS);
+        self.find_block(self.addresses[0].clone(), self.coins(1));
+        for _ in 0..30 {
+            self.network.mine(STABLE_BLOCKS);
+            self.settle_blocks();
+            self.withdraw();
+            self.time.0.fetch_add(1_000, Relaxed);
+            self.work(12).await;
+            if self.view(|view| view.payouts_paused()).is_some() {
+                self.situations
+                    .insert("an execution after the reconciliation");
+                self.reconcile().await;
+                self.pause(false, false);
+            }
+            let threshold_atomic = self.coins(1) / 100;
+            let payable = self.view(|view| view.payable(threshold_atomic, 1));
+            if payable.is_empty() && self.view(|view| view.open_payouts()).is_empty() {
+                return;
+            }
+        }
+        panic!("payouts do not end: {}", self.leader().driver.step().await);
+    }
+}
+
+/// The outcome.
+impl<N: Network> Pool<N> {
+    fn check_outcome(&self) {
+        assert!(self.view(|view| view.verify()).is_empty());
+        let transactions = self
+            .network
+            .transactions()
+            .split_off(self.past_transactions);
+        // A reconciliation divides a fee evenly, which may differ from the lost division.
+        let slack_atomic: u64 = transactions.iter().map(|it| it.fee_atomic).sum();
+        for address in &self.addresses {
+            let transfers = transactions.iter().flat_map(|it| &it.transfers);
+            let received: u64 = transfers.filter(|it| it.0 == *address).map(|it| it.1).sum();
+            let miner = self.view(|view| view.miner(address)).unwrap_or_default();
+            assert_eq!(miner.paid_atomic, received, "charged wrongly: {miner:?}");
+            let sales = self.records.sales.iter().filter(|it| it.miner == *address);
+            let sold: u64 = sales.map(|sale| sale.amount_atomic).sum();
+            let (has, earned) = (received + sold + miner.balance_atomic, self.earned(address));
+            assert!(has <= earned, "has {has}, earned {earned}: {miner:?}");
+            assert!(miner.debt_atomic <= slack_atomic, "in debt: {miner:?}");
+            // The operator may have left some of its own coins in the pool's accounts.
+            let is_whole = has + slack_atomic >= earned || *address == self.addresses[0];
+            assert!(is_whole, "has {has}, earned {earned}: {miner:?}");
+        }
+        let accounts = self.view(|view| view.accounts());
+        let held = i128::from(self.network.balance_atomic()) - i128::from(self.past_balance_atomic);
+        assert_eq!(held, accounts.expected_in_wallet_atomic(), "{accounts:#?}");
+        let own = accounts.pool_fees_atomic() + accounts.bought_atomic + accounts.reserve_atomic;
+        let needed = accounts.reconciled_atomic + u128::from(self.records.reserve_atomic);
+        let is_covered = own + u128::from(slack_atomic) >= needed;
+        assert!(is_covered, "the reserve has paid: {accounts:#?}");
+    }
+
+    fn earned(&self, address: &str) -> u64 {
+        let is_operator = address == self.addresses[0];
+        let mut earned = self.records.imports.get(address).copied().unwrap_or(0);
+        for (income, finder, _) in &self.records.blocks {
+            let fee_atomic = income.amount_atomic / 10;
+            earned += u64::from(finder == address) * (income.amount_atomic - fee_atomic);
+            earned += u64::from(is_operator) * fee_atomic;
+        }
+        let bought = self.records.sales.iter().map(|sale| sale.amount_atomic);
+        earned + u64::from(is_operator) * bought.sum::<u64>()
+    }
+}
+
+impl<N: Network> Pool<N> {
+    /// SplitMix64.
+    fn below(&mut self, bound: u64) -> u64 {
+        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let z = self.random;
+        let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (z ^ (z >> 31)) % bound
+    }
+
+    fn coins(&self, count: u64) -> u64 {
+        count * self.params.currency.one_atomic()
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.time.now_ms()
+    }
+
+    fn cluster(&self) -> Arc<dyn Cluster> {
+        CoinCluster::of(self.ledger.clone(), self.params.id)
+    }
+
+    fn view<T: Send>(
+        &self,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    ) -> T {
+        read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
+    }
+
+    fn propose(&self, body: Body) -> Outcome {
+        let command = Command {
+            coin: self.params.id.field(),
+            ..compose("test", self.now_ms(), body)
+        };
+        self.ledger.propose_now(command).unwrap().outcome
+    }
+
+    #[track_caller]
+    fn done(&self, body: Body) {
+        assert_eq!(self.propose(body), Outcome::Done);
+    }
+
+    fn pause(&self, paused: bool, until_reconciled: bool) {
+        self.done(Body::PausePayouts(PausePayouts {
+            paused,
+            until_reconciled,
+            reason: "test".into(),
+            ..PausePayouts::default()
+        }));
+    }
+
+    fn leader(&mut self) -> &mut Leader {
+        let cluster = self.cluster();
+        self.leader.get_or_insert_with(|| {
+            let config = PayoutConfig {
+                sighting_gap: Duration::ZERO,
+                resend_interval: Duration::ZERO,
+                retry_interval: Duration::ZERO,
+                ..PayoutConfig::default()
+            };
+            let parts = PayoutParts {
+                cluster,
+                clock: self.time.clone(),
+                coin: self.network.coin(),
+                registry: prometheus::Registry::new(),
+                step_hook: None,
+            };
+            let context = Arc::new(Context::new(config, parts).unwrap());
+            let alarms = |name| Arc::new(alarms_of(name, &context));
+            Leader {
+                driver: PayoutDriver::new(context.clone(), alarms("payouts")),
+                scanner: Scanner::new(context.clone(), alarms("scans")),
+            }
+        })
+    }
+
+    async fn work(&mut self, steps: u64) {
+        let leader = self.leader();
+        leader.scanner.step().await;
+        for _ in 0..steps {
+            leader.driver.step().await;
+        }
+    }
+}
