@@ -7,6 +7,7 @@ mod accounts;
 mod finding;
 pub(crate) mod gateways;
 mod host;
+mod identity;
 mod names;
 mod node;
 
@@ -38,6 +39,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
             findings.push(finding);
         }
     }
+    findings.extend(identity::examine(config, &client, node.is_running).await);
     // Stable: within one severity they stay in the order in which a node needs them.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)

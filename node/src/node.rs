@@ -85,7 +85,7 @@ pub struct Node {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
     launcher: Launcher,
-    /// The tasks that start the coins other than the default one.
+    /// The tasks that start the coins other than the default one, and watch for a move to another wallet.
     starting: Mutex<JoinSet<()>>,
     drainer: Drainer,
     api: ApiServer,
@@ -194,10 +194,14 @@ impl Node {
             starting.spawn(self.launcher.clone().start_other(coin.clone()));
         }
         drop(starting);
-        self.launcher.start_default(&self.coins[0]).await
+        let settings = self.launcher.start_default(&self.coins[0]).await?;
+        let (launcher, coin) = (self.launcher.clone(), self.coins[0].clone());
+        let watching = async move { launcher.stop_mining_after_move(&coin, &settings).await };
+        self.starting.lock().await.spawn(watching);
+        Ok(())
     }
 
-    /// Waits until another coin has opened its mining listeners.
+    /// Waits until a coin has opened or closed its mining listeners.
     pub async fn addresses_changed(&self) {
         self.launcher.listening.notified().await;
     }

@@ -37,7 +37,7 @@ impl SimulatedNetwork {
         if options.has_accounts {
             crate::account::make_key(directory)?;
         }
-        let arguments = strings(&[
+        let mut arguments = strings(&[
             "devnet",
             &format!("--host={}", options.network_host),
             "--daemon-port=0",
@@ -58,6 +58,7 @@ impl SimulatedNetwork {
             &format!("--wallet-password-file={}", password_file.display()),
             &format!("--addresses-file={}", at("network.json").display()),
         ]);
+        arguments.extend(options.network_arguments.iter().cloned());
         let clock_file = at("clock").display().to_string();
         let (environment, log) = (
             [(CLOCK_FILE_VARIABLE, clock_file.as_str())],

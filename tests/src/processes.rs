@@ -32,6 +32,8 @@ pub struct PoolOptions {
     pub dialect: Dialect,
     /// Its proof of work.
     pub algorithm: Algorithm,
+    /// Further arguments of `raftpool devnet`.
+    pub network_arguments: Vec<String>,
     /// Where it listens.
     pub network_host: IpAddr,
     /// Its daemons, each with a wallet; node N uses the Nth, or the first when there are fewer.
@@ -74,6 +76,7 @@ impl Default for PoolOptions {
             network_difficulty: 10_000_000_000,
             dialect: environment::dialect().unwrap_or_default(),
             algorithm: Algorithm::V3,
+            network_arguments: Vec::new(),
             network_host: Ipv4Addr::LOCALHOST.into(),
             backends: 1,
             stable_depth: 24,

@@ -98,11 +98,7 @@ async fn a_daemon_of_another_network_and_a_foreign_or_newer_directory_are_refuse
         .replace(&pool.network.addresses.pool_address, MINERS[0])
         .replace("\"data\"", &format!("{:?}", data.display().to_string()));
     std::fs::write(&file, &other)?;
-    check(
-        &run(&["run", &path])?,
-        64,
-        "but this cluster was created with",
-    );
+    check(&run(&["run", &path])?, 64, "but the ledger has");
 
     std::fs::write(&file, other.replace("[node]\n", "[node]\nid = 2\n"))?;
     check(&run(&["run", &path])?, 1, "node 1");

@@ -96,6 +96,7 @@ commands! { (books, settings, command)
     AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
         11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
         crate::coin::registry::add(books, command);
+    MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(books, settings, command);
     SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
@@ -129,6 +130,8 @@ commands! { (books, settings, command)
     ReconcilePayouts(reason) "reconcile_payouts" 2,
         9 if command.spend.as_ref().is_some_and(payouts::inputs::is_of_version_9) =>
         payouts::reconcile(books, settings, command);
+    RecordWalletHistory "record_wallet_history" 12 =>
+        payouts::wallet_history::record(books, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command),
         4 if funds::is_correction(command), 11 if funds::is_of_purchases(command) =>
         funds::move_funds(books, settings, command);
@@ -148,7 +151,7 @@ commands! { (books, settings, command)
     AttemptSale "attempt_sale" 11 => sales::progress::attempt(books, command);
     NoteSale(reason) "note_sale" 11 => sales::progress::note(books, command);
     ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(books, command);
-    RecordSale(reason) "record_sale" 11 => sales::restore::record(books, settings, command);
+    RecordSale(reason) "record_sale" 11 => sales::restore::record(books, command);
     PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(books, command);
     ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(books, command);
     WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(books, command);

@@ -302,9 +302,9 @@ pub enum Rejection {
     /// The command is only for a time when payouts are paused.
     #[error("payouts are not paused: pause them first")]
     PayoutsNotPaused,
-    /// The books were restored and may lack payouts that were sent.
+    /// The ledger was restored or has another wallet, and may lack payouts that were sent.
     #[error(
-        "the ledger was restored and may be missing payouts that were sent before the restore: \
+        "the ledger may be missing payouts after a restore or a move to another wallet: \
          reconcile it with the chain first (`raftpool payout reconcile`)"
     )]
     PayoutsNotReconciled,

@@ -13,6 +13,7 @@ pub use crate::blocks::weights::FrozenWeights;
 pub use crate::blocks::{
     Fate, LATENESS_BLOCKS_MAX, LATENESS_CLASSES, Lateness, RecentEffort, lateness_class,
 };
+pub use crate::command::{WalletFunding, WalletStart};
 pub use crate::groups::view::UserWorker;
 pub use crate::journal::income::{Income, IncomePage};
 pub use crate::journal::view::{
@@ -23,6 +24,7 @@ pub use crate::miners::view::{Miner, Worker};
 pub use crate::names::{reject_reason_name, scheme_name};
 pub use crate::network::view::{NetworkFees, NetworkSample};
 pub use crate::payouts::view::{Approval, Payout, PayoutStatus, Variant};
+pub use crate::payouts::wallet_history::WalletHistory;
 pub use crate::reader::{LedgerView, Result};
 pub use crate::series::view::{SPANS_MAX, SeriesQuery, Span};
 pub use crate::shares::view::Totals;

@@ -12,6 +12,8 @@ mod price;
 mod sales;
 mod story;
 mod users;
+mod wallet_history;
+mod wallet_move;
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

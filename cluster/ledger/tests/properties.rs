@@ -106,7 +106,9 @@ const RARE: &[&str] = &[
     "set_price",
     "set_branding",
     "add_coin",
+    "move_wallet",
     "import_balances",
+    "record_wallet_history",
     "impose_ban",
     "lift_broad_ban",
     // They have a model of their own: `properties/sales.rs`.

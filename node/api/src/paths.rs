@@ -10,8 +10,8 @@ use std::marker::PhantomData;
 use crate::backups::BackupMade;
 use crate::dto::PageBack;
 use crate::dto::admin::{
-    Changed, MoveRequest, PauseRequest, ReleaseRequest, ReverseRequest, SettingsInForce,
-    SettingsRequest, Status, Verified,
+    Changed, MoveRequest, MoveWalletRequest, PauseRequest, ReleaseRequest, ReverseRequest,
+    SettingsInForce, SettingsRequest, Status, Verified,
 };
 use crate::dto::archive::{ArchiveStatus, VerifyProgress};
 use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
@@ -36,7 +36,7 @@ use crate::dto::panel::{
     CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, ResealRequest,
     ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest, Users,
 };
-use crate::dto::payout::PayoutSummary;
+use crate::dto::payout::{PaymentProof, PayoutSummary};
 use crate::dto::pool::PoolAndNode;
 use crate::dto::price::{PriceRequest, PriceStatus};
 use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
@@ -175,6 +175,8 @@ paths! {
     MOVE_FUNDS: Post<MoveRequest, Changed> = "/admin/v1/funds/move";
     /// Reverses such a move.
     REVERSE_MOVE: Post<ReverseRequest, Changed> = "/admin/v1/funds/reverse";
+    /// Moves the coin to another wallet.
+    MOVE_WALLET: Post<MoveWalletRequest, Changed> = "/admin/v1/wallet/move";
     /// The pool's available fees, and the fee recipients.
     POOL_FEES: Get<At<PoolFees>> = "/admin/v1/fees";
     /// Credits available fees to an address.
@@ -200,6 +202,8 @@ paths! {
 
     /// Payouts, newest first (`before`, `limit`, `payees`).
     PAYOUTS: Get<At<History>> = "/admin/v1/payouts";
+    /// The transaction key of a confirmed payout.
+    PAYMENT_PROOF: Get<At<PaymentProof>> = "/admin/v1/payouts/{id}/proof";
     /// What a payout run would do now.
     SIMULATION: Get<At<Simulation>> = "/admin/v1/payouts/simulation";
     /// Pauses payouts.

@@ -83,12 +83,21 @@ impl Context {
             after,
             body,
         } = proposal;
+        self.at(before);
+        let committed = self.commit(step, body).await;
+        self.at(after);
+        committed
+    }
+
+    /// The same for a command that moves no funds and has no points around it.
+    pub(crate) async fn commit(
+        &self,
+        step: &'static str,
+        body: Body,
+    ) -> Result<Committed, Obstacle> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.now_ms(), body);
-        self.at(before);
-        let answer = self.cluster.propose(command).await;
-        self.at(after);
-        match answer {
+        match self.cluster.propose(command).await {
             Ok(Committed {
                 outcome: Outcome::Rejected(rejection),
                 ..
@@ -121,15 +130,18 @@ impl Context {
         tip
     }
 
-    /// Compares the ledger's settings with what this node was started for.
-    pub(crate) fn check_identity(
-        &self,
-        network: &str,
-        pool_address: &str,
-        alarms: &Alarms,
-    ) -> Result<(), Obstacle> {
+    /// Fails if the coin has moved to another wallet since this node started. What its daemons and wallet
+    /// report then concerns the former wallet.
+    pub(crate) fn check_wallet_is_current(&self) -> Result<(), Obstacle> {
+        let settings = self.read(|view| view.settings())?;
+        let settings = settings.ok_or(Obstacle::NoSettings)?;
+        let mismatch = self.identity_mismatch(&settings.network, &settings.pool_address);
+        mismatch.map_or(Ok(()), Err)
+    }
+
+    fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<Obstacle> {
         let ours = self.chain.coin.network();
-        let differs = if network != ours {
+        if network != ours {
             Some(Obstacle::SettingsDiffer {
                 field: "network",
                 ledger: network.into(),
@@ -145,8 +157,17 @@ impl Context {
             })
         } else {
             None
-        };
-        match differs {
+        }
+    }
+
+    /// Compares the ledger's settings with what this node was started for.
+    pub(crate) fn check_identity(
+        &self,
+        network: &str,
+        pool_address: &str,
+        alarms: &Alarms,
+    ) -> Result<(), Obstacle> {
+        match self.identity_mismatch(network, pool_address) {
             Some(obstacle) => {
                 alarms.raise(
                     AlarmKind::SettingsDiffer,

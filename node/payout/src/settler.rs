@@ -142,7 +142,7 @@ impl BlockSettler {
     async fn fate_of(&mut self, block: &Block, before: &Tip) -> Result<BlockFate, Obstacle> {
         let seen = self.ctx.chain.block(block.hash).await?;
         let after = self.ctx.synced_tip(&self.alarms).await?;
-        let rules = Rules::between(&self.ctx.chain, before, &after);
+        let rules = Rules::between(&self.ctx, before, &after)?;
         let fate = rules.fate_of(block, seen.as_ref());
         if !matches!(fate, BlockFate::Orphan { .. }) {
             self.missing.forget(&block.hash);

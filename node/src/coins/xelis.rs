@@ -97,8 +97,21 @@ impl CoinKind for Xelis {
         }
     }
 
-    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>> {
+    fn check_network<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Vec<String>>> {
         Box::pin(reject_wrong_network(config))
+    }
+
+    fn wallet_address<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<String>> {
+        Box::pin(async move {
+            let wallet = chain::wallet_client(config, network_of(config)?)?;
+            Ok(wallet.context("no wallet is configured")?.address().await?)
+        })
     }
 
     fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
@@ -144,7 +157,8 @@ fn daemon_clients(config: &CoinConfig) -> anyhow::Result<Vec<Arc<dyn Daemon>>> {
     Ok(daemons)
 }
 
-async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
+async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<Vec<String>> {
+    let mut unresponsive = Vec::new();
     let daemons = daemon_clients(config)?;
     for daemon in daemons {
         match daemon.info().await {
@@ -153,8 +167,8 @@ async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
                 version = info.version, "connected to the chain"
             ),
             Err(error @ ChainError::WrongNetwork { .. }) => return Err(error.into()),
-            Err(error) => tracing::warn!(%error, "daemon is not responding yet"),
+            Err(error) => unresponsive.push(error.with_causes()),
         }
     }
-    Ok(())
+    Ok(unresponsive)
 }

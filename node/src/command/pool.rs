@@ -6,6 +6,7 @@ mod forecast;
 mod history;
 mod review;
 mod settings;
+mod wallet;
 
 use std::process::ExitCode;
 
@@ -18,6 +19,7 @@ use accounts::{MoveArgs, ReverseArgs};
 use fees::WithdrawArgs;
 use history::ChangesArgs;
 use settings::ApplyArgs;
+use wallet::MoveWalletArgs;
 
 /// Show and change the pool's settings and accounts
 ///
@@ -35,8 +37,8 @@ pub(crate) enum PoolCommand {
     /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
     /// their default value), shows the changes
     /// line by line, and applies them after confirmation. New fees apply to blocks found after the
-    /// change. The network and the pool's address can never be changed. For new incentives, the
-    /// command estimates what they would have cost over the last 30 days.
+    /// change. Only `raftpool pool move-wallet` changes the network and the pool's address. For new
+    /// incentives, the command estimates what they would have cost over the last 30 days.
     #[command(after_help = examples::POOL_APPLY)]
     Apply(ApplyArgs),
     /// List manual changes with their author, time and reason, newest first
@@ -72,6 +74,16 @@ pub(crate) enum PoolCommand {
     /// later earnings. If a move to the bonus pool was already distributed, each miner returns
     /// their part of it.
     Reverse(ReverseArgs),
+    /// Move a coin to a new wallet, or correct its address or network
+    ///
+    /// Stores the file's address in the ledger, after the file's daemon and wallet have confirmed
+    /// it. Balances, accounts and history are kept; no funds are sent. The network can change only
+    /// while the coin has no miners, blocks or funds.
+    ///
+    /// Every node stops mining the coin until it is restarted with the new address, and payouts are
+    /// paused until you reconcile and resume them. The command is rejected while a payout of the
+    /// current wallet can still execute. See `raftpool help coins`.
+    MoveWallet(MoveWalletArgs),
 }
 
 pub(super) async fn execute(
@@ -85,6 +97,7 @@ pub(super) async fn execute(
         PoolCommand::Accounts(args) => accounts::show(args, option).await?,
         PoolCommand::Move(args) => accounts::move_funds(args, option).await?,
         PoolCommand::WithdrawFees(args) => fees::withdraw(args, option).await?,
+        PoolCommand::MoveWallet(args) => wallet::execute(args, option).await?,
         PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)

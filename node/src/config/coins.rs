@@ -174,6 +174,20 @@ impl CoinConfig {
         Ok(Self::new(kind, serde_json::from_value(table)?))
     }
 
+    /// The key, the configured value and the ledger's value, if the network or the address differs.
+    pub(crate) fn identity_mismatch<'a>(
+        &'a self,
+        stored: &'a Settings,
+    ) -> Option<(String, &'a str, &'a str)> {
+        let pool = &self.sections.pool;
+        let values = [
+            ("pool.network", &pool.network, &stored.network),
+            ("pool.address", &pool.address, &stored.pool_address),
+        ];
+        let (key, configured, stored) = values.into_iter().find(|(_, one, other)| one != other)?;
+        Some((self.key(key), configured.as_str(), stored.as_str()))
+    }
+
     /// The full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
     pub fn key(&self, key: &str) -> String {
         full_key(self.kind, key)

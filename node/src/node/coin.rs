@@ -1,7 +1,7 @@
 //! The state of one coin on this node. Every supported coin has one, whether or not the pool mines it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
@@ -47,7 +47,7 @@ pub(super) struct NodeCoin {
     pub(super) share_interval: Mutex<RecentInterval>,
     public: PublicSection,
     /// Set once the network is certain: the ledger's takes precedence over the configured one.
-    addresses: OnceLock<Arc<dyn Addresses>>,
+    addresses: Mutex<Option<Arc<dyn Addresses>>>,
     is_added: watch::Sender<bool>,
     delay: Mutex<Option<Delay>>,
 }
@@ -115,7 +115,7 @@ impl NodeCoin {
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),
             public,
-            addresses: OnceLock::new(),
+            addresses: Mutex::default(),
             is_added: watch::Sender::new(false),
             delay: Mutex::default(),
         }
@@ -144,7 +144,7 @@ impl NodeCoin {
     }
 
     pub(super) fn addresses(&self) -> Result<Arc<dyn Addresses>, String> {
-        let addresses = self.addresses.get().cloned();
+        let addresses = self.addresses.lock().clone();
         addresses.ok_or_else(|| format!("{} has not started on this node yet", self.name()))
     }
 
@@ -181,8 +181,7 @@ impl NodeCoin {
 
     fn mark_added(&self, network: &str) -> anyhow::Result<()> {
         let addresses = self.kind.addresses(network).map_err(anyhow::Error::msg)?;
-        // A coin's network never changes.
-        let _ = self.addresses.set(addresses);
+        *self.addresses.lock() = Some(addresses);
         self.is_added.send_replace(true);
         Ok(())
     }

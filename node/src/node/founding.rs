@@ -12,6 +12,7 @@ use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome, compose};
 use raftpool_raft::{RaftNode, certified_name};
 use raftpool_store::{Identity, stored_identity};
 use raftpool_stratum::NodeIdentity;
+use tokio::time::sleep;
 
 use super::epoch;
 use crate::config::{CoinConfig, Config, NodeSection};
@@ -23,18 +24,29 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug, thiserror::Error)]
 pub enum FoundingError {
     /// The ledger belongs to another network or address.
-    #[error("{key} is {configured}, but {origin} with {stored}; {advice}")]
+    #[error("{key} is {configured}, but the ledger has {stored}; {advice}")]
     OtherPool {
         /// The configuration's key.
         key: String,
         /// Its value.
         configured: String,
-        /// The event that fixed the ledger's value.
-        origin: &'static str,
         /// The ledger's value.
         stored: String,
         /// What to do.
         advice: &'static str,
+    },
+    /// The configuration has an address that the coin has left. The node runs, but does not mine the coin.
+    #[error(
+        "the pool has moved from {former} to {current} on {network}; update this node's \
+         configuration and restart the node"
+    )]
+    Moved {
+        /// The configured address.
+        former: String,
+        /// The ledger's address.
+        current: String,
+        /// The ledger's network.
+        network: String,
     },
     /// A daemon serves another network.
     #[error("{key}")]
@@ -45,6 +57,16 @@ pub enum FoundingError {
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
+}
+
+impl FoundingError {
+    pub(super) fn moved(former: &str, current: &Settings) -> Self {
+        Self::Moved {
+            former: former.to_owned(),
+            current: current.pool_address.clone(),
+            network: current.network.clone(),
+        }
+    }
 }
 
 /// Whose data the directory holds. A new one gets the cluster that the node's certificate names,
@@ -76,80 +98,102 @@ pub(super) async fn wait_for_settings(
     now_ms: fn() -> u64,
 ) -> anyhow::Result<()> {
     let mut events = raft.watch();
-    let stored = loop {
-        let stored = read(raft, |state| LedgerView::new(state).settings())?;
-        if let Some(stored) = stored {
-            break stored;
-        }
+    let has_settings = || {
+        read(raft, |state| {
+            Ok(LedgerView::new(state).settings()?.is_some())
+        })
+    };
+    while !has_settings()? {
         // What a leader has not applied yet may hold the settings.
         if raft.leadership().is_leader() && raft.linearize().await.is_ok() {
-            let stored = read(raft, |state| LedgerView::new(state).settings())?;
-            match stored {
-                Some(stored) => break stored,
-                None => {
-                    begin_with_newest_version(raft).await;
-                    found(raft, config, now_ms()).await?;
-                }
+            if !has_settings()? {
+                begin_with_newest_version(raft).await;
+                found(raft, config, now_ms()).await?;
             }
             continue;
         }
         if events.next().await.is_none() {
             bail!("the node has stopped");
         }
-    };
-    // Another node may have led meanwhile. Without a leader the node serves what it knows.
-    if !raft.wait_until_current(CATCH_UP_TIMEOUT).await {
-        tracing::warn!("no leader yet; serving from this node's local state");
     }
-    check_settings(&config.coin(None)?, &stored)
+    catch_up(raft, &config.coin(None)?).await
+}
+
+/// Waits for what other leaders have committed. Without a leader the node serves what it knows, unless
+/// that contradicts its configuration: it may have missed a move, and the cluster may need its vote.
+async fn catch_up(raft: &RaftNode, config: &CoinConfig) -> anyhow::Result<()> {
+    loop {
+        let is_current = raft.wait_until_current(CATCH_UP_TIMEOUT).await;
+        match check_identity(config, raft)? {
+            Some(error @ FoundingError::OtherPool { .. }) if is_current => return Err(error.into()),
+            Some(error @ FoundingError::OtherPool { .. }) => {
+                tracing::warn!(%error, "waiting for a leader, whose ledger may be newer");
+                sleep(CATCH_UP_TIMEOUT).await;
+            }
+            _ if is_current => return Ok(()),
+            _ => {
+                tracing::warn!("no leader yet; serving from this node's local state");
+                return Ok(());
+            }
+        }
+    }
 }
 
 /// Rejects a daemon that is on another network.
 pub(super) async fn check_network(config: &CoinConfig) -> Result<(), FoundingError> {
     let checked = config.kind.check_network(config).await;
-    checked.map_err(|error| FoundingError::WrongNetwork {
+    let unresponsive = checked.map_err(|error| FoundingError::WrongNetwork {
         key: config.key("daemon.urls"),
         source: error.into(),
-    })
+    })?;
+    for error in unresponsive {
+        tracing::warn!(error, "daemon is not responding yet");
+    }
+    Ok(())
 }
 
-/// Rejects a configuration that is for another pool.
-pub(super) fn check_settings(config: &CoinConfig, stored: &Settings) -> anyhow::Result<()> {
-    let (configured, coin) = (config.ledger_settings()?, config.kind.coin());
-    let (origin, advice) = match coin.params.id.is_default() {
-        true => (
-            "this cluster was created",
-            "correct the configuration, or use a different data_directory for a different pool",
-        ),
-        false => (
-            "the coin was added",
-            "correct the configuration and restart the node",
-        ),
+/// How the configured network or address differs from that in the coin's ledger, if it does.
+pub(super) fn check_identity(
+    config: &CoinConfig,
+    cluster: &dyn Cluster,
+) -> anyhow::Result<Option<FoundingError>> {
+    let (stored, former) = read(cluster, |state| {
+        let view = LedgerView::new(state);
+        Ok((
+            view.settings()?.unwrap_or_default(),
+            view.former_addresses()?,
+        ))
+    })?;
+    let Some((key, configured, stored_value)) = config.identity_mismatch(&stored) else {
+        return Ok(None);
     };
-    let fixed = [
-        ("pool.network", &configured.network, &stored.network),
-        (
-            "pool.address",
-            &configured.pool_address,
-            &stored.pool_address,
-        ),
-    ];
-    for (key, configured, stored) in fixed {
-        if configured != stored {
-            let (configured, stored) = (configured.clone(), stored.clone());
-            return Err(FoundingError::OtherPool {
-                key: config.key(key),
-                configured,
-                origin,
-                stored,
-                advice,
-            }
-            .into());
-        }
+    let address = &config.sections.pool.address;
+    if former.contains(address) {
+        return Ok(Some(FoundingError::moved(address, &stored)));
     }
-    if configured != *stored {
+    Ok(Some(FoundingError::OtherPool {
+        key,
+        configured: configured.to_owned(),
+        stored: stored_value.to_owned(),
+        advice: match config.kind.coin().params.id.is_default() {
+            true => {
+                "correct the configuration, or use a different data_directory for a different \
+                 pool; to change the ledger's value, run `raftpool pool move-wallet` while a node \
+                 runs with that value"
+            }
+            false => {
+                "correct the configuration, or change the ledger's value with `raftpool pool \
+                 move-wallet`; then restart the node"
+            }
+        },
+    }))
+}
+
+/// Warns if the file has settings that were not applied.
+pub(super) fn compare_settings(config: &CoinConfig, stored: &Settings) -> anyhow::Result<()> {
+    if config.ledger_settings()? != *stored {
         tracing::warn!(
-            coin = coin.name,
+            coin = config.kind.coin().name,
             "[settings] differs from the cluster's settings, which remain in effect; run \
              `raftpool pool apply` to review and apply the changes"
         );

@@ -2,6 +2,9 @@
 //!
 //! The default coin's errors end the process, because they mean that the node is misconfigured. Every other
 //! coin has a task of its own that adds it to the ledger, starts it and retries, so it affects nothing else.
+//!
+//! A coin keeps the network and address with which it started. When the ledger moves it to another wallet,
+//! the node stops mining it until a restart, and stays a member of the cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,15 +25,18 @@ use tokio::time::sleep;
 
 use super::coin::NodeCoin;
 use super::drain::DrainMark;
+use super::founding::FoundingError;
 use super::interference::Interference;
 use super::serving::{Mining, Serving, stratum_config};
 use super::{endpoints, founding};
-use crate::coins::{Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
+use crate::coins::{self, Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
 use crate::config::{CoinConfig, Config, NodeSection};
 use crate::system::now_ms;
 
-/// Between two checks of whether the ledger has a coin.
+/// Between two checks of whether the ledger has a coin, or has moved it.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Between two attempts to add a coin.
+const ADD_INTERVAL: Duration = Duration::from_secs(3);
 /// The delay after a failure doubles from the first value to the second.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
@@ -41,7 +47,7 @@ pub(super) struct Launcher {
     node: NodeSection,
     interference: Interference,
     drain: DrainMark,
-    /// Notified when a coin other than the default one has opened its listeners.
+    /// Notified when a coin other than the default one has opened its listeners, or any has closed them.
     pub(super) listening: Arc<Notify>,
 }
 
@@ -61,36 +67,66 @@ impl Launcher {
         }
     }
 
-    /// Starts the default coin, whose settings the ledger has.
-    pub(super) async fn start_default(&self, coin: &NodeCoin) -> anyhow::Result<()> {
-        let config = coin.config.as_ref();
-        let config = config.context("the default coin has no configuration")?;
+    /// Starts the default coin, whose settings the ledger has, and returns those.
+    pub(super) async fn start_default(&self, coin: &NodeCoin) -> anyhow::Result<Settings> {
+        let added = coin.find_in_ledger()?;
+        let (params, settings) = added.context("the ledger has no default coin")?;
+        let config = match usable_config(coin, &settings) {
+            Ok(config) => config.context("the default coin has no configuration")?,
+            Err(error) => {
+                self.start_paying(coin, None, params, &settings)?;
+                coin.note_failure(&error);
+                return Ok(settings);
+            }
+        };
         founding::check_network(config).await?;
-        let chain = self.connect(coin, config.clone(), CoinParams::DEFAULT)?;
+        let chain = self.connect(coin, config.clone(), params)?;
         let registry = coin.registry.clone();
         let mining = self.start_mining(coin, &*chain, config, registry).await?;
         self.start_payouts(coin, chain)?;
         self.admit_miners(coin, mining);
-        Ok(())
+        Ok(settings)
     }
 
-    /// Starts another coin. It returns once the coin runs as far as it can on this node.
+    /// Starts another coin as far as it can run on this node, and returns when it has moved.
     pub(super) async fn start_other(self, coin: Arc<NodeCoin>) {
-        let mut retry = Retry(RETRY_MIN);
         let (params, settings) = loop {
             match self.add(&coin).await {
                 Ok(Some(added)) => break added,
                 Ok(None) => sleep(POLL_INTERVAL).await,
-                Err(error) => retry.after(&coin, error).await,
+                Err(error) => {
+                    coin.note_failure(&error);
+                    sleep(ADD_INTERVAL).await;
+                }
             }
         };
+        // A retry must not open the listeners after a move.
+        tokio::select! {
+            () = self.start_added(&coin, params, &settings) => {}
+            _ = until_moved(&coin, &settings) => {}
+        }
+        self.stop_mining_after_move(&coin, &settings).await;
+    }
+
+    /// Waits until the ledger has another network or address than `started`, then disconnects the miners.
+    pub(super) async fn stop_mining_after_move(&self, coin: &NodeCoin, started: &Settings) {
+        let current = until_moved(coin, started).await;
+        coin.note_failure(&FoundingError::moved(&started.pool_address, &current).into());
+        if let Some(mining) = coin.serving.take_mining() {
+            mining.stratum.shutdown().await;
+            self.listening.notify_one();
+        }
+    }
+
+    async fn start_added(&self, coin: &NodeCoin, params: CoinParams, settings: &Settings) {
+        let mut retry = Retry(RETRY_MIN);
         // Without a usable section the node can still lead, so it must be able to pay.
-        let usable = usable_config(&coin, &settings);
+        let usable = usable_config(coin, settings);
         let config = usable.as_ref().ok().copied().flatten();
         let chain = loop {
-            match self.start_paying(&coin, config, params, &settings) {
+            match self.start_paying(coin, config, params, settings) {
                 Ok(chain) => break chain,
-                Err(error) => retry.after(&coin, error).await,
+                Err(error) => retry.after(coin, error).await,
             }
         };
         let Some(config) = config else {
@@ -101,8 +137,8 @@ impl Launcher {
             return;
         };
         coin.note_waiting("starting the mining server".into());
-        while let Err(error) = self.try_mining(&coin, &*chain, config).await {
-            retry.after(&coin, error).await;
+        while let Err(error) = self.try_mining(coin, &*chain, config).await {
+            retry.after(coin, error).await;
         }
         self.listening.notify_one();
     }
@@ -122,8 +158,8 @@ impl Launcher {
             ));
             return Ok(None);
         }
-        // The network is permanent once the coin is added.
-        founding::check_network(config).await?;
+        // A node without a wallet waits here until one with a wallet has added the coin.
+        coins::confirm(config).await?;
         let body = Body::AddCoin(AddCoin {
             coin: Some(coin.kind.coin().to_definition()),
             settings: Some(Box::new(config.ledger_settings()?)),
@@ -247,9 +283,25 @@ fn usable_config<'a>(
     settings: &Settings,
 ) -> anyhow::Result<Option<&'a CoinConfig>> {
     if let Some(config) = &coin.config {
-        founding::check_settings(config, settings)?;
+        if let Some(mismatch) = founding::check_identity(config, &*coin.cluster)? {
+            return Err(mismatch.into());
+        }
+        founding::compare_settings(config, settings)?;
     }
     Ok(coin.config.as_ref())
+}
+
+/// Returns the coin's settings once their network or address differs from that of `started`.
+async fn until_moved(coin: &NodeCoin, started: &Settings) -> Settings {
+    loop {
+        // An unreadable ledger stops the node elsewhere.
+        if let Ok(Some((_, current))) = coin.find_in_ledger()
+            && (current.network != started.network || current.pool_address != started.pool_address)
+        {
+            return current;
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// The next delay after a failure.

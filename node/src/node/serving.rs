@@ -51,6 +51,11 @@ impl Slot {
         }
     }
 
+    /// Removes the mining server, and leaves the rest.
+    pub(super) fn take_mining(&self) -> Option<Mining> {
+        self.0.lock().as_mut()?.mining.take()
+    }
+
     pub(super) fn take(&self) -> Option<Serving> {
         self.0.lock().take()
     }

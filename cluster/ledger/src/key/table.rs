@@ -98,7 +98,9 @@ records! {
     /// The log index at which the move of this index was reversed.
     REVERSAL [0x49] PerCoin reversal(index: u64) -> row::Reference, given;
     APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
+    FORMER_WALLETS [0x4e] PerCoin former_wallets() -> row::FormerWallets, given;
     FEE_PAYMENTS [0x4b] PerCoin fee_payments() -> row::FeePayments, given;
+    WALLET_HISTORY [0x4c] PerCoin wallet_history() -> row::WalletHistory, given;
 
     /// Index of the addresses that have a destination, by `CoinId::field`.
     DESTINATION_USER [0xa0] Global destination_user(coin: u64, address: &str) -> row::Reference;

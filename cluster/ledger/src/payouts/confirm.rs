@@ -28,12 +28,14 @@ pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<
     check_hash("block_hash", &command.block_hash)?;
     let id = command.payout_id;
     let mut payout = find(books, id)?;
+    // The nonce of a former wallet's payout must not become the current wallet's floor.
+    let is_of_wallet = id >= books.view().wallet_history()?.first_payout_id;
     let is_abandoned = match &payout.end {
         None => false,
         Some(End::Confirmed(known)) if known.tx_hash == command.tx_hash => {
             return Ok(Outcome::Done);
         }
-        Some(End::Abandoned(_)) if has_corrections(books)? => true,
+        Some(End::Abandoned(_)) if is_of_wallet && has_corrections(books)? => true,
         Some(_) => return Err(Rejection::PayoutNotOpen(id).into()),
     };
     let Some(variant) = find_variant(books, &payout, &command.tx_hash)? else {

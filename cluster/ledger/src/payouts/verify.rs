@@ -9,6 +9,7 @@ use crate::command::Account;
 use crate::invariant::amount;
 use crate::payouts::day::day_of;
 use crate::payouts::open::{open_ids, split_fee};
+use crate::reader::LedgerView;
 use crate::scan::Scan;
 use crate::{StateError, key};
 
@@ -27,10 +28,13 @@ struct Sums {
     confirmed: u64,
     last_id: u64,
     nonce_floor: u64,
+    /// Earlier payouts have the nonces of a former wallet.
+    first_id_of_wallet: u64,
 }
 
 impl Sums {
-    fn resumed(known: &row::PayoutSums) -> Self {
+    fn resumed(known: &row::PayoutSums, first_id_of_wallet: u64) -> Self {
+        let is_of_wallet = known.last_id >= first_id_of_wallet;
         Self {
             paid: known.paid_atomic.into(),
             network_fees: known.network_fees_atomic.into(),
@@ -39,8 +43,15 @@ impl Sums {
             abandoned_ids: known.abandoned_ids.clone(),
             confirmed: known.confirmed,
             last_id: known.last_id,
-            nonce_floor: known.nonce_floor,
+            nonce_floor: if is_of_wallet { known.nonce_floor } else { 0 },
+            first_id_of_wallet,
             ..Self::default()
+        }
+    }
+
+    fn use_nonce(&mut self, payout: &row::Payout) {
+        if payout.id >= self.first_id_of_wallet {
+            self.nonce_floor = self.nonce_floor.max(payout.nonce + 1);
         }
     }
 
@@ -74,7 +85,8 @@ pub(crate) fn check(
         payouts.push(payout);
         Ok(())
     })?;
-    let mut sums = Sums::resumed(known);
+    let wallet = LedgerView::new(scan.state).wallet_history()?;
+    let mut sums = Sums::resumed(known, wallet.first_payout_id);
     for payout in &payouts {
         scan.check_equal("L10", || "payout ID".into(), sums.last_id + 1, payout.id);
         sums.last_id = payout.id;
@@ -86,12 +98,8 @@ pub(crate) fn check(
     let open = open_ids(&head);
     check_inputs(scan, &head, &payouts, &sums.abandoned_ids);
     let in_flight: u128 = sums.in_flight.values().copied().map(u128::from).sum();
-    scan.check_equal(
-        "L5",
-        || "open payouts".into(),
-        open,
-        std::mem::take(&mut sums.open),
-    );
+    let found = std::mem::take(&mut sums.open);
+    scan.check_equal("L5", || "open payouts".into(), open, found);
     scan.check_equal(
         "L5",
         || "open debit".into(),
@@ -251,13 +259,13 @@ fn check_end(
         }
         Some(End::Abandoned(end)) => {
             if !end.keeps_nonce {
-                sums.nonce_floor = sums.nonce_floor.max(payout.nonce + 1);
+                sums.use_nonce(payout);
             }
             sums.abandoned_ids.push(id);
         }
         Some(End::Confirmed(end)) => {
             sums.confirmed += 1;
-            sums.nonce_floor = sums.nonce_floor.max(payout.nonce + 1);
+            sums.use_nonce(payout);
             sums.paid += u128::from(pruned.transfer_atomic);
             sums.paid += payout
                 .payees

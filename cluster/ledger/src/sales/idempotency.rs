@@ -17,9 +17,14 @@ use crate::state::Direction;
 
 const KEY_BYTES_MAX: usize = 62;
 
-/// What the keys of this pool and coin begin with, in every cluster that has run its ledger.
+/// What the keys of a coin with these settings begin with, unless it has moved to another wallet; see
+/// [`LedgerView::sale_key_prefix`].
 pub fn key_prefix(settings: &Settings) -> String {
-    let hash = blake3::derive_key("raftpool sale key: pool", settings.pool_address.as_bytes());
+    prefix_of(&settings.pool_address)
+}
+
+fn prefix_of(first_address: &str) -> String {
+    let hash = blake3::derive_key("raftpool sale key: pool", first_address.as_bytes());
     format!("rp-{}-", hex(&hash[..4]))
 }
 
@@ -28,10 +33,11 @@ fn address_tag(address: &[u8]) -> String {
 }
 
 /// Sale IDs repeat after a restore. The digest does not, because it covers the restore itself.
-pub(super) fn new_key(ledger: &Draft<'_>, settings: &Settings, sale: &Sale) -> Result<String> {
+pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
     let input = [&ledger.view().digest()?[..], &sale.encode_to_vec()[..]].concat();
     let unique = hex(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
-    let (prefix, address) = (key_prefix(settings), address_tag(sale.miner.as_bytes()));
+    let prefix = ledger.view().sale_key_prefix()?;
+    let address = address_tag(sale.miner.as_bytes());
     Ok(format!(
         "{prefix}{address}-{:x}-{unique}",
         sale.amount_atomic
@@ -51,13 +57,25 @@ fn parts(key: &str) -> Option<(&str, u64)> {
 }
 
 /// The coins that a key names, if it is a key of this pool for this address.
-pub(super) fn amount_of(key: &str, settings: &Settings, miner: &str) -> Option<u64> {
+pub(super) fn amount_of(key: &str, prefix: &str, miner: &str) -> Option<u64> {
     let (address, amount_atomic) = parts(key)?;
-    let is_ours = key.starts_with(&key_prefix(settings));
+    let is_ours = key.starts_with(prefix);
     (is_ours && address == address_tag(miner.as_bytes())).then_some(amount_atomic)
 }
 
 impl LedgerView<'_> {
+    /// What the keys of this pool and coin begin with, in every cluster that has run its ledger. It is
+    /// derived from the coin's first address, because providers keep the keys from before a move.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn sale_key_prefix(&self) -> Result<String> {
+        Ok(match self.former_addresses()?.first() {
+            Some(address) => prefix_of(address),
+            None => key_prefix(&self.settings()?.unwrap_or_default()),
+        })
+    }
+
     /// The address that an idempotency key names, if the ledger knows it. Reads every miner's key.
     ///
     /// # Errors

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_proto::ledger::payout::End;
-
 use super::settings::{fee_minor, is_offered};
 use super::{Destination, fiat_decimals};
 use crate::arithmetic::{WHOLE_BPS, basis_points};
@@ -214,18 +212,10 @@ impl LedgerView<'_> {
     /// An abandoned payout's amounts are back in the balances. Another payout excludes it by using the
     /// same nonce or anchor; a sale cannot.
     fn payees_of_executable_payouts(&self) -> ViewResult<BTreeSet<String>> {
-        let head = self.load(key::payout_head())?.unwrap_or_default();
         let mut payees = BTreeSet::new();
-        for id in self.abandoned_payout_ids()? {
+        for id in self.executable_abandoned_ids()? {
             let payout = self.load(key::payout(id))?.unwrap_or_default();
-            let keeps_nonce = matches!(&payout.end, Some(End::Abandoned(end)) if end.keeps_nonce);
-            let is_executable = match payout.inputs.is_empty() {
-                true => keeps_nonce && payout.nonce >= head.nonce_floor,
-                false => head.executable_abandoned_ids.contains(&id),
-            };
-            if is_executable {
-                payees.extend(payout.payees.into_iter().map(|payee| payee.address));
-            }
+            payees.extend(payout.payees.into_iter().map(|payee| payee.address));
         }
         Ok(payees)
     }

@@ -54,7 +54,7 @@ pub(crate) fn reserve(
         needs_two_approvals: needs_approval && settings.payout_two_approvals,
         ..Sale::default()
     };
-    sale.key = new_key(ledger, settings, &sale)?;
+    sale.key = new_key(ledger, &sale)?;
     register(ledger, &sale)?;
     enter(ledger, &mut sale, SaleState::Reserved, "", false)?;
     Ok(Outcome::Done)

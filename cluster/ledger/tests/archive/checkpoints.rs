@@ -66,6 +66,25 @@ fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
 }
 
 #[test]
+fn a_checkpoint_from_before_a_move_to_another_wallet_stays_usable() {
+    let mut pool = Pool::new(CoinId::DEFAULT);
+    pool.catch_up();
+    let (before, _) = resume(&pool.books.state, None);
+    let view = pool.books.view();
+    assert!(view.payout_nonce_floor().unwrap() > 0);
+    let command = MoveWallet {
+        network: view.settings().unwrap().unwrap().network,
+        pool_address: "new pool".into(),
+        defunct_payout_ids: view.executable_abandoned_ids().unwrap(),
+        reason: "test".into(),
+    };
+    pool.books.done(Body::MoveWallet(command));
+    let (after, is_incremental) = resume(&pool.books.state, Some(&before));
+    assert!(is_incremental);
+    assert!(resume(&pool.books.state, Some(&after)).1);
+}
+
+#[test]
 fn a_checkpoint_covers_the_commissions_of_pruned_months() {
     let mut books = Books::on(MONDAY, rules());
     books.done(change_settings(keeping(100)));

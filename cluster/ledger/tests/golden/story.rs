@@ -68,6 +68,8 @@ pub fn story() -> Vec<Body> {
         ..sample_settings()
     }));
     story.extend(super::sales::story(&story));
+    story.extend(super::wallet_history::story());
+    story.extend(super::wallet_move::story());
     story
 }
 

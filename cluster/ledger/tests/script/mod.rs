@@ -10,6 +10,8 @@ mod pool_fees;
 mod rules;
 mod sales;
 mod show;
+mod wallet_history;
+mod wallet_move;
 
 use std::collections::BTreeMap;
 
@@ -232,6 +234,8 @@ impl World {
                 reason: words.text("reason", "mended").into(),
             }),
             "import" => import::command(words)?,
+            "history" => wallet_history::command(words)?,
+            "wallet" => wallet_move::command(words)?,
             "pay-fees" | "withdraw" => pool_fees::command(verb, words)?,
             "reverse" | "adopt" | "reopen" => correction(verb, words)?,
             "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, words)?,

@@ -50,6 +50,8 @@ impl World {
             "accounts" => accounts(&view),
             "journal" => journal(&view),
             "income" => super::pool_fees::income(&view),
+            "history" => super::wallet_history::show(&view),
+            "wallet" => super::wallet_move::show(&view),
             "reserve" => reserve(&view),
             "sales" => super::sales::show(&view),
             "window" => window(&view),

@@ -63,6 +63,7 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::ACCOUNTS.path(), get(books::accounts))
         .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
         .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
+        .route(paths::MOVE_WALLET.path(), post(super::wallet::move_wallet))
         .route(paths::MINERS.path(), get(miners::search))
         .route(paths::TOP_MINERS.path(), get(workers::largest))
         .route(paths::MINER_WORKERS.path(), get(workers::list))

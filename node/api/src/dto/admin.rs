@@ -124,6 +124,20 @@ pub struct MoveRequest {
     pub is_forced: bool,
 }
 
+/// Request body for `POST /admin/v1/wallet/move`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MoveWalletRequest {
+    /// The operator's name.
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// The network, as in the configuration.
+    pub network: String,
+    /// The address of the new wallet.
+    pub address: String,
+}
+
 /// Request body for `POST /admin/v1/funds/reverse`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

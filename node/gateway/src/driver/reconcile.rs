@@ -11,7 +11,7 @@ use std::ops::Range;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
-    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, key_prefix, provider_name, state_name,
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, provider_name, state_name,
 };
 
 use super::send::{fee_minor, net_amount};
@@ -61,10 +61,7 @@ impl Driver {
         let since_ms = period_start(gateway, now_ms);
         let starts = snapshot.open.iter().map(|sale| sale.reserved_at_ms);
         let from_ms = starts.fold(since_ms.min(now_ms.saturating_sub(HISTORY_MS)), u64::min);
-        let Some(settings) = self.view(|view| view.settings())? else {
-            return Ok(());
-        };
-        let prefix = key_prefix(&settings);
+        let prefix = self.view(|view| view.sale_key_prefix())?;
         let mut listing = provider
             .list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms)
             .await?;

@@ -6,7 +6,9 @@ mod opinions;
 use raftpool_coin::payout::{ChainBlock, OrderedBlock};
 use raftpool_ledger::view::Block;
 
-use super::{Chain, Tip};
+use super::Tip;
+use crate::context::Context;
+use crate::obstacle::Obstacle;
 
 /// Up to where the chain is final, and from where on it is known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,6 +45,8 @@ pub(crate) struct Rules<'a> {
     tip: Stable,
     /// Whom a block of the pool pays.
     pool_address: &'a str,
+    /// Earlier blocks pay a former wallet, which a coin may be unable to recognize.
+    first_block_number: u64,
     /// Heights past stability before a missing block may be orphaned.
     margin_heights: u64,
     /// Most that a block creates for its miner.
@@ -52,13 +56,15 @@ pub(crate) struct Rules<'a> {
 impl<'a> Rules<'a> {
     /// By what a daemon said of itself before and after it was asked for the block: if the list of
     /// daemons failed over in between, the less advanced one has the say.
-    pub(crate) fn between(chain: &'a Chain, before: &Tip, after: &Tip) -> Self {
-        Self {
+    pub(crate) fn between(ctx: &'a Context, before: &Tip, after: &Tip) -> Result<Self, Obstacle> {
+        let (chain, wallet) = (&ctx.chain, ctx.read(|view| view.wallet_history())?);
+        Ok(Self {
             tip: Stable::of_both(before, after),
             pool_address: chain.pool(),
+            first_block_number: wallet.first_block_number,
             margin_heights: chain.config.orphan_margin_heights,
             reward_max_atomic: after.reward_max_atomic,
-        }
+        })
     }
 
     /// The fate of a recorded block by what a synced daemon says of it; `seen` is `None` when the daemon
@@ -67,6 +73,7 @@ impl<'a> Rules<'a> {
         let stable = self.tip;
         if let Some(seen) = seen
             && seen.miner != self.pool_address
+            && block.number >= self.first_block_number
         {
             return BlockFate::ForeignMiner {
                 miner: seen.miner.clone(),
@@ -217,6 +224,7 @@ mod tests {
         let rules = Rules {
             tip: STABLE,
             pool_address: "pool",
+            first_block_number: 1,
             margin_heights: 24,
             reward_max_atomic: 40,
         };

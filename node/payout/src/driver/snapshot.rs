@@ -44,12 +44,16 @@ impl LedgerSnapshot {
         let mut newest_was_released = false;
         let mut next_slot = None;
         let mut before = None;
+        let first_id = view.wallet_history()?.first_payout_id;
         'pages: loop {
             let page = view.stored_payouts(before, PAGE)?;
             let Some(oldest) = page.last().map(|payout| payout.id) else {
                 break;
             };
             for payout in &page {
+                if payout.id < first_id {
+                    break 'pages;
+                }
                 let is_released = matches!(payout.status, PayoutStatus::Released { .. });
                 newest_was_released |= before.is_none() && payout.id == page[0].id && is_released;
                 next_slot = ExplainedNonces::after(payout);

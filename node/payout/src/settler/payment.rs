@@ -31,7 +31,7 @@ pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, Ob
     let before = ctx.chain.believed_tip().await?;
     let seen = ctx.chain.block(hash).await?;
     let after = ctx.chain.believed_tip().await?;
-    let rules = Rules::between(&ctx.chain, &before, &after);
+    let rules = Rules::between(ctx, &before, &after)?;
     let fate = match rules.fate_of(&block, seen.as_ref()) {
         fate @ BlockFate::Settle { .. } => {
             ctx.chain.opinions_on_settling(&block, fate, &rules).await

@@ -181,7 +181,10 @@ impl Chain for XelisChain {
 }
 
 /// The pool's wallet, if this node has one.
-fn wallet_client(config: &CoinConfig, network: Network) -> anyhow::Result<Option<Arc<dyn Wallet>>> {
+pub(super) fn wallet_client(
+    config: &CoinConfig,
+    network: Network,
+) -> anyhow::Result<Option<Arc<dyn Wallet>>> {
     let (Some(wallet), Some(password)) = (&config.sections.wallet, &config.wallet_password) else {
         return Ok(None);
     };

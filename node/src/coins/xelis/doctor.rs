@@ -184,7 +184,7 @@ async fn wallet(
             section.url
         );
         let advice = "open the pool's wallet, or restore it from its seed (docs/one-node.md); \
-                      pool.address cannot change once the pool has started";
+                      to use another wallet, see `raftpool pool move-wallet --help`";
         return Ok(Finding::problem("wallet", seen, advice));
     }
     if !client.is_online().await? {

@@ -167,6 +167,7 @@ async fn what_could_lose_the_cluster_stays_on_the_socket() -> anyhow::Result<()>
         "/payouts/reconciliation",
         "/users/create",
         "/users/password",
+        "/wallet/move",
     ] {
         scene.post("owner", path, json!({}), "forbidden").await?;
     }

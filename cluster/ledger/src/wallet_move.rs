@@ -1,0 +1,159 @@
+//! Moving a coin to another wallet, and correcting the network of a coin that is not in use.
+//!
+//! Balances, accounts and history stay as they are; no funds move in the ledger. Nothing follows the former
+//! wallet afterwards, so the move requires that none of its transactions can still pay a miner (promise P3).
+
+use raftpool_proto::ledger as row;
+use row::payout::End;
+
+use crate::audits::audit;
+use crate::check::{check_reason, invalid};
+use crate::command::{MoveWallet, Settings, WalletStart};
+use crate::draft::Draft;
+use crate::payouts::wallet_history;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::settings::check_settings;
+use crate::stop::Stop;
+use crate::{Outcome, key, payouts};
+
+const MOVES_MAX: usize = 100;
+/// The reason for a pause is public, unlike that of the move.
+const PAUSE_REASON: &str = "the pool has moved to another wallet";
+
+/// Replaces the coin's address and network. Repeating the command changes nothing.
+pub(crate) fn apply(
+    draft: &mut Draft<'_>,
+    current: &Settings,
+    command: &MoveWallet,
+) -> Result<Outcome, Stop> {
+    check_reason(&command.reason)?;
+    let mut settings = Settings {
+        network: command.network.clone(),
+        pool_address: command.pool_address.clone(),
+        ..current.clone()
+    };
+    if settings == *current {
+        return Ok(Outcome::Done);
+    }
+    let is_in_use = is_in_use(draft)?;
+    if settings.network != current.network {
+        if is_in_use {
+            let problem = "cannot be changed, because the coin has miners, blocks or funds";
+            return Err(invalid("network", problem).into());
+        }
+        // These describe the other chain.
+        settings.fee_recipients_bps.clear();
+        draft.delete(key::network_fees());
+        draft.delete_all(key::network_samples())?;
+    }
+    check_settings(&settings, &draft.coin)?;
+    check_address(draft, &settings.pool_address)?;
+    if is_in_use {
+        check_former_wallet(draft, command)?;
+    }
+    draft.change(key::former_wallets(), |former| {
+        former.addresses.push(current.pool_address.clone());
+        Ok(())
+    })?;
+    draft.put(key::settings(), &settings);
+    audit(
+        draft,
+        &command.reason,
+        row::audit::Change::Settings(settings),
+    )?;
+    restart_payouts(draft, is_in_use)?;
+    Ok(Outcome::Done)
+}
+
+fn is_in_use(draft: &Draft<'_>) -> Result<bool, Stop> {
+    let totals = draft.get_or_default(&key::totals())?;
+    let accounts = draft.get_or_default(&key::accounts())?;
+    Ok(totals.miners > 0
+        || totals.blocks > 0
+        || draft.view().next_payout_id()? > 1
+        || accounts.amounts.values().any(|amount| *amount != 0))
+}
+
+fn check_address(draft: &Draft<'_>, address: &str) -> Result<(), Stop> {
+    let former = draft.view().former_addresses()?;
+    let miner = draft.get_or_default(&key::miner(address))?;
+    let problem = if former.len() >= MOVES_MAX {
+        format!("cannot be changed more than {MOVES_MAX} times")
+    } else if former.iter().any(|it| it == address) && draft.view().next_payout_id()? > 1 {
+        "belongs to a former wallet of the pool: create a new wallet".to_owned()
+    } else if miner.balance_atomic > 0 || miner.selling_atomic > 0 {
+        "has a miner's balance, which the pool could not pay to itself: create a new wallet".into()
+    } else {
+        return Ok(());
+    };
+    Err(invalid("pool_address", problem).into())
+}
+
+fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), Stop> {
+    let view = draft.view();
+    let mut executable = view.executable_abandoned_ids()?.into_iter();
+    let problem = if view.must_reconcile_payouts()? {
+        "the ledger is not reconciled with the current wallet: run `raftpool payout reconcile \
+         --apply` first"
+            .to_owned()
+    } else if let Some(payout) = view.open_payout()? {
+        format!(
+            "payout {} is open: pause payouts, then let it finish, or cancel or abandon it",
+            payout.id
+        )
+    } else if let Some(id) = executable.find(|id| !command.defunct_payout_ids.contains(id)) {
+        format!(
+            "abandoned payout {id} can still execute: send all funds of the current wallet to the \
+             new one, and wait until that transaction is stable"
+        )
+    } else if view.stray_counts()?.unacknowledged > 0 {
+        "stray blocks pay the current wallet: distribute or acknowledge them first".to_owned()
+    } else {
+        return Ok(());
+    };
+    let problem = format!("cannot be changed yet, because {problem}");
+    Err(invalid("pool_address", problem).into())
+}
+
+/// Forgets the former wallet's nonces and outputs.
+fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
+    if let Some(mut head) = draft.get(&key::payout_head())? {
+        head.nonce_floor = 0;
+        head.unexplained_nonce = 0;
+        head.executable_abandoned_ids.clear();
+        draft.put(key::payout_head(), &head);
+    }
+    // A restore may have lost this very move, and the payouts that followed it. Those must not count as
+    // the new wallet's own past.
+    let is_restored = draft.view().beginning()?.is_some();
+    wallet_history::restart(draft, is_restored.then(WalletStart::default))?;
+    if is_in_use || is_restored {
+        payouts::pause_for(draft, PAUSE_REASON.to_owned(), true)?;
+    }
+    Ok(())
+}
+
+/// The coin's wallets. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// The pool's addresses before the current one, oldest first.
+    pub fn former_addresses(&self) -> ViewResult<Vec<String>> {
+        let former = self.load(key::former_wallets())?;
+        Ok(former.unwrap_or_default().addresses)
+    }
+
+    /// The abandoned payouts whose nonce or anchor the ledger does not know to be used, oldest first.
+    pub fn executable_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
+        let head = self.load(key::payout_head())?.unwrap_or_default();
+        let mut ids = Vec::new();
+        for id in self.abandoned_payout_ids()? {
+            let payout = self.load(key::payout(id))?.unwrap_or_default();
+            let keeps_nonce = matches!(&payout.end, Some(End::Abandoned(end)) if end.keeps_nonce);
+            let is_executable = match payout.inputs.is_empty() {
+                true => keeps_nonce && payout.nonce >= head.nonce_floor,
+                false => head.executable_abandoned_ids.contains(&id),
+            };
+            ids.extend(is_executable.then_some(id));
+        }
+        Ok(ids)
+    }
+}

@@ -1,0 +1,51 @@
+//! Moving a coin to another wallet. It redirects all future rewards, so the panel never serves it
+//! (promise P13).
+
+use axum::Extension;
+use axum::extract::State;
+use raftpool_ledger::command::MoveWallet;
+use raftpool_ledger::command::command::Body;
+
+use super::body::{Answer, Given, of_body};
+use super::changes::{Admin, Author, Peer};
+use crate::dto::admin::{Changed, MoveWalletRequest};
+use crate::dto::names::ChangeKind;
+use crate::problem::{self, Problem};
+
+/// `POST /admin/v1/wallet/move`
+pub(super) async fn move_wallet(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<MoveWalletRequest>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let parsed = admin
+        .issuer
+        .pool_address(&request.network, &request.address);
+    let (network, pool_address) =
+        parsed.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
+    let _turn = admin.turn().await?;
+    admin.catch_up().await?;
+    let abandoned = admin
+        .reader
+        .read(None, |view| view.executable_abandoned_ids());
+    // A coin with the wrong network has no usable daemon, and must be correctable without one.
+    let defunct = match abandoned.await?.value.is_empty() {
+        true => Ok(Vec::new()),
+        false => admin.payouts.defunct_payout_ids().await,
+    };
+    let defunct_payout_ids = defunct.map_err(|error| {
+        let detail = format!("cannot check the abandoned payouts: {error}; nothing has changed");
+        Problem::new(problem::MAY_EXECUTE, detail)
+    })?;
+    let body = Body::MoveWallet(MoveWallet {
+        network,
+        pool_address,
+        defunct_payout_ids,
+        reason: request.reason,
+    });
+    admin
+        .propose(&author, ChangeKind::SettingsChanged, body)
+        .await
+}

@@ -1,0 +1,24 @@
+//! What the chain must confirm before a coin leaves its wallet (promise P3).
+
+use crate::context::Context;
+use crate::obstacle::Obstacle;
+
+/// The payouts that were abandoned by force and can no longer execute, because another transaction has
+/// used their nonce or anchor permanently.
+pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, Obstacle> {
+    let (chain, mut defunct) = (&ctx.chain, Vec::new());
+    for id in ctx.read(|view| view.executable_abandoned_ids())? {
+        ctx.check_wallet_is_current()?;
+        let Some(payout) = ctx.read(|view| view.stored_payout(id))? else {
+            continue;
+        };
+        let tip = chain.believed_tip().await?;
+        let slot = chain.slot_of(&payout, &tip).await?.state_of(payout.nonce);
+        let executions = chain.executions(&payout).await?;
+        if slot.is_used_for_good() && executions.iter().all(Option::is_none) {
+            chain.check_unknown_everywhere(&payout).await?;
+            defunct.push(id);
+        }
+    }
+    Ok(defunct)
+}

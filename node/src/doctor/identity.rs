@@ -1,0 +1,45 @@
+//! Compares each coin's configured network and address with the ledger's.
+
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::view::LedgerView;
+use raftpool_store::StillBooks;
+
+use super::finding::Finding;
+use crate::admin_client::AdminClient;
+use crate::config::{CoinConfig, Config};
+
+/// A ledger that cannot be read, or does not have a coin yet, contradicts nothing.
+pub(super) async fn examine(
+    config: &Config,
+    client: &AdminClient,
+    is_running: bool,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for coin in config.coins() {
+        let stored = match is_running {
+            true => settings_of_node(client, &coin).await,
+            false => settings_on_disk(config, &coin),
+        };
+        let mismatch = stored.as_ref().and_then(|it| coin.identity_mismatch(it));
+        if let Some((key, configured, stored)) = mismatch {
+            let seen = format!("{configured} is configured, but the ledger has {stored}");
+            let advice = "correct the configuration and restart the node, or change the ledger's \
+                          value with `raftpool pool move-wallet` (docs/coins.md)";
+            findings.push(Finding::problem(&key, seen, advice));
+        }
+    }
+    findings
+}
+
+async fn settings_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Settings> {
+    let mut served = client.coins().await.ok()?.into_iter();
+    let served = served.find(|it| it.name == coin.kind.coin().name)?;
+    client.for_coin(served).settings().await.ok()
+}
+
+fn settings_on_disk(config: &Config, coin: &CoinConfig) -> Option<Settings> {
+    let ledger = StillBooks::open(&config.raw.node.data_directory).ok()??;
+    let id = coin.kind.coin().params.id;
+    let settings = ledger.read(|state| LedgerView::new(state).in_coin(id, |view| view.settings()));
+    settings.ok()?
+}
