@@ -1,13 +1,19 @@
 //! A wallet on a private chain.
 
-use std::{collections::BTreeMap, fs, path::Path};
+mod variants;
+
+use std::{collections::BTreeMap, fs, path::Path, process::Command, sync::LazyLock};
 
 use serde::Deserialize;
 use serde_json::json;
 
 use super::{RegtestDaemon, RegtestError, process::Process};
-use crate::{Address, Login, Network, Wallet};
+use crate::{Address, Hash, Login, Network, Wallet};
 
+const PROGRAM: &str = "monero-wallet-rpc";
+/// A wallet that has this option needs it, because a private chain does not follow mainnet's fork heights.
+/// Older wallets reject it.
+const ANY_FORK_OPTION: &str = "--allow-mismatched-daemon-version";
 const FILE: &str = "wallet";
 const KEYS_FILE: &str = "wallet.keys";
 
@@ -48,8 +54,19 @@ impl RegtestWallet {
         daemon: &RegtestDaemon,
         seed: &str,
     ) -> Result<Self, RegtestError> {
+        Self::restore_from(directory, daemon, seed, 0).await
+    }
+
+    /// The same with a restore height, below which the wallet sees nothing.
+    pub async fn restore_from(
+        directory: &Path,
+        daemon: &RegtestDaemon,
+        seed: &str,
+        height: u64,
+    ) -> Result<Self, RegtestError> {
         let (process, client) = launch(directory, daemon).await?;
-        let params = json!({"filename": FILE, "password": "", "seed": seed, "restore_height": 0});
+        let params =
+            json!({"filename": FILE, "password": "", "seed": seed, "restore_height": height});
         client
             .command("restore_deterministic_wallet", params)
             .await?;
@@ -134,6 +151,20 @@ impl RegtestWallet {
         Ok(sums)
     }
 
+    /// What a transaction paid an address, according to the wallet's check of a hexadecimal transaction key.
+    pub async fn check_tx_key(
+        &self,
+        id: Hash,
+        key: &str,
+        address: &str,
+    ) -> Result<u64, RegtestError> {
+        let params = json!({"txid": id, "tx_key": key, "address": address});
+        Ok(self
+            .client
+            .field("check_tx_key", params, "received")
+            .await?)
+    }
+
     /// Signs a message for the subaddress with this index, or for the primary address with index 0.
     pub async fn sign(
         &self,
@@ -178,9 +209,22 @@ async fn launch(
     let mut arguments = fixed.map(String::from).to_vec();
     arguments.push(format!("--daemon-address=127.0.0.1:{}", daemon.port()));
     arguments.push(format!("--daemon-login={username}:{password}"));
-    let process = Process::start("monero-wallet-rpc", directory, arguments).await?;
+    let has_option = tokio::task::spawn_blocking(has_any_fork_option).await;
+    if has_option.map_err(std::io::Error::other)? {
+        arguments.push(ANY_FORK_OPTION.to_owned());
+    }
+    let process = Process::start(PROGRAM, directory, arguments).await?;
     let client = Wallet::new(process.transport(), Network::Regtest);
     Ok((process, client))
+}
+
+/// A missing program is reported when it is started.
+fn has_any_fork_option() -> bool {
+    static IS_LISTED: LazyLock<bool> = LazyLock::new(|| {
+        let help = Command::new(PROGRAM).arg("--help").output();
+        help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains(ANY_FORK_OPTION))
+    });
+    *IS_LISTED
 }
 
 async fn open(client: &Wallet) -> Result<(), RegtestError> {
