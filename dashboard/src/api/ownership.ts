@@ -105,6 +105,24 @@ export const referralQuery = (address: string) =>
       }),
   });
 
+/** `proof` is null if the pool does not have the payout's key. */
+export const paymentProofQuery = (address: string, id: number) =>
+  queryOptions({
+    queryKey: [...settingsKey(address), "payment", id],
+    queryFn: async ({ signal }) => {
+      try {
+        const proof = await asOwner(address, (session) => {
+          const options = { params: { path: { address, id } }, ...session, signal };
+          return dataOf(client.GET(`${OF_MINER}/payouts/{id}/proof`, options));
+        });
+        return { proof };
+      } catch (error) {
+        if (error instanceof ApiError && error.status === 404) return { proof: null };
+        throw error;
+      }
+    },
+  });
+
 /** Binds the address to a referrer, which cannot be undone. */
 export function bindReferral(address: string, code: string) {
   return asOwner(address, (proof) => {

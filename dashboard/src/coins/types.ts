@@ -18,6 +18,8 @@ export type Adapter = {
   leadingChars: number;
   placeholder: (prefix?: string) => string;
   walletsUrl?: string;
+  /** The wallet command that checks a transaction key, if payouts have such keys. */
+  checkPayment?: (hash: string, key: string, address: string) => string;
   /** Display names of mining protocols. */
   protocols: Record<string, string>;
   words: CoinWords;

@@ -8,8 +8,10 @@ mod incentives;
 mod miners;
 mod owners;
 mod pool;
+mod proofs;
 mod status;
 mod workers;
 
 pub(crate) use blocks::Whose;
 pub(crate) use incentives::Today;
+pub(crate) use proofs::payment_proof;

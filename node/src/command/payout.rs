@@ -3,6 +3,7 @@
 mod decisions;
 mod history;
 mod holds;
+mod proof;
 mod reconcile;
 mod simulation;
 mod status;
@@ -19,6 +20,7 @@ use crate::pool_coin::PoolCoin;
 use decisions::{AbandonArgs, DecideArgs};
 use history::HistoryArgs;
 use holds::HoldArgs;
+use proof::ProofArgs;
 use reconcile::ReconcileArgs;
 
 /// Inspect and manage payouts
@@ -95,6 +97,12 @@ pub(crate) enum PayoutCommand {
     Reconcile(ReconcileArgs),
     /// List payouts with their transaction, fee and confirmations, newest first
     History(HistoryArgs),
+    /// Show the transaction key that proves a confirmed Monero payout
+    ///
+    /// A wallet's `check_tx_key` takes the transaction hash, the key and an address, and shows how
+    /// much that address received. The key reveals this for every payee of the transaction and for
+    /// the pool's change, so give it only to a payee or to the payee's exchange.
+    Proof(ProofArgs),
     /// Preview a payout run: who would be paid, who would be skipped, and why
     ///
     /// Uses the same code that plans real payouts, and changes nothing. The fee is estimated by the
@@ -119,6 +127,7 @@ pub(super) async fn execute(
         PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
         PayoutCommand::Abandon(args) => decisions::abandon(args, option).await?,
         PayoutCommand::History(args) => history::execute(args, option).await?,
+        PayoutCommand::Proof(args) => proof::execute(args, option).await?,
         PayoutCommand::Simulate(args) => simulation::execute(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)

@@ -21,7 +21,7 @@ pub struct Variant {
     pub fee_atomic: u64,
     /// Topoheight of the balance it is proven against.
     pub reference_topoheight: u64,
-    /// Private data of the coin, such as the transaction key. It must not be shown or exported.
+    /// The key that proves the payment, if the coin has one. Only the operator and the payees may see it.
     pub coin_data: Vec<u8>,
 }
 
@@ -236,9 +236,12 @@ impl LedgerView<'_> {
         Ok(taken_on(&self.payout_head()?, day_of(time_ms)))
     }
 
-    /// The ids of all abandoned payouts, oldest first.
+    /// The IDs of the current wallet's abandoned payouts, oldest first.
     pub fn abandoned_payout_ids(&self) -> Result<Vec<u64>> {
-        self.page(key::all_abandoned(), usize::MAX, |_, id| Ok(id.number))
+        let first_id = self.wallet_history()?.first_payout_id;
+        let mut ids = self.page(key::all_abandoned(), usize::MAX, |_, id| Ok(id.number))?;
+        ids.retain(|id| *id >= first_id);
+        Ok(ids)
     }
 
     fn payout_head(&self) -> Result<row::PayoutHead> {

@@ -16,6 +16,7 @@ export default {
   leadingChars: 8,
   placeholder: () => "4…",
   walletsUrl: "https://www.getmonero.org/downloads/",
+  checkPayment: (hash, key, address) => `check_tx_key ${hash} ${key} ${address}`,
   protocols: { stratum: "Stratum" },
   words,
   miners: () => import("./miners"),

@@ -16,6 +16,7 @@ export * from "./login";
 export * from "./miner";
 export * from "./notices";
 export * from "./overview";
+export * from "./payment-proof";
 export * from "./payout-states";
 export * from "./payouts";
 export * from "./reference";

@@ -14,22 +14,26 @@ use super::body::{Answer, Given, address_in, address_of, of_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
 use crate::dto::names::ChangeKind;
+use crate::dto::payout::PaymentProof;
 use crate::dto::rules::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
     PreferencesRequest, Simulation,
 };
 use crate::dto::settings::scheme;
 use crate::dto::{Decimal, Page, PageBack};
+use crate::parameters::places::{Named, OfPayout};
 use crate::parameters::shared::ByName;
 use crate::parameters::{Asked, Rows, takes};
 use crate::paths;
 use crate::problem::{self, Problem};
+use crate::readers::payment_proof;
 use crate::reading::At;
 
 /// The paths about payouts beside pausing, resuming and releasing.
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::PAYOUTS.path(), get(history))
+        .route(paths::PAYMENT_PROOF.path(), get(proof))
         .route(paths::SIMULATION.path(), get(simulation))
         .route(paths::APPROVE.path(), post(approve))
         .route(paths::REJECT.path(), post(reject))
@@ -74,6 +78,19 @@ async fn history(State(admin): State<Admin>, asked: Asked<HistoryPage>) -> Answe
             })
         })
         .await
+}
+
+/// `GET /admin/v1/payouts/{id}/proof`
+async fn proof(
+    State(admin): State<Admin>,
+    Named(id): Named<OfPayout>,
+    asked: Asked,
+) -> Answer<At<PaymentProof>> {
+    let found = admin
+        .reader
+        .read(asked.min_index, move |view| view.stored_payout(id))
+        .await?;
+    payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
 }
 
 /// `GET /admin/v1/payouts/simulation`

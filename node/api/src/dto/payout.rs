@@ -79,6 +79,18 @@ pub struct Variant {
     pub reference_topoheight: u64,
 }
 
+/// The proof of a payout on a chain that does not show its recipients.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct PaymentProof {
+    /// Payout ID.
+    pub payout_id: u64,
+    /// Hash of the executed transaction.
+    pub tx_hash: Hash,
+    /// The secret transaction key followed by any additional keys, in hexadecimal. With it, a
+    /// wallet can check how much the transaction paid to any given address.
+    pub tx_key: String,
+}
+
 /// A payout, with the amounts for one recipient.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct MinerPayout {

@@ -104,6 +104,13 @@ places! {
         /// Payout ID.
         id: u64::form(),
     }
+    /// One payout to one miner.
+    OfMinerPayout: (String, String) as (String, u64) = miner_payout {
+        /// The miner's address.
+        address: Address::form(),
+        /// Payout ID.
+        id: u64::form(),
+    }
     /// One sale.
     OfSale: String as u64 = sale {
         /// Sale ID.
@@ -161,6 +168,10 @@ fn hash(text: String) -> Result<[u8; 32], Problem> {
 
 fn payout(text: String) -> Result<u64, Problem> {
     number("payout ID", &text)
+}
+
+fn miner_payout((miner, id): (String, String)) -> Result<(String, u64), Problem> {
+    Ok((address(miner)?, payout(id)?))
 }
 
 fn sale(text: String) -> Result<u64, Problem> {

@@ -17,15 +17,16 @@ use crate::dto::owner::{
     ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerChallenge, OwnerSettings,
     SessionOpened, SetLabel,
 };
+use crate::dto::payout::PaymentProof;
 use crate::dto::settings::scheme;
 use crate::issuer::NewToken;
 use crate::naming;
 use crate::owners::{self, Aim, Session, owner_of, session_of};
 use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner, OfToken, OfWorker};
+use crate::parameters::places::{Named, OfMiner, OfMinerPayout, OfToken, OfWorker};
 use crate::private::{Given, created, done, not_kept, of_body};
 use crate::problem::{self, Problem};
-use crate::readers::Today;
+use crate::readers::{Today, payment_proof};
 use crate::reading::At;
 use crate::referral_code;
 
@@ -44,6 +45,7 @@ pub(super) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(make_token))
         .routes(routes!(revoke_token))
         .routes(routes!(referral, bind_referral))
+        .routes(routes!(payout_proof))
         .layer(axum::extract::DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
@@ -358,6 +360,37 @@ async fn bind_referral(
     };
     let index = owners::change(&app, &session, change).await?;
     read_referral(&app, session, Some(index)).await
+}
+
+/// Get the transaction key of a confirmed payout to the address.
+///
+/// Only coins whose chain does not show recipients have such keys.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/payouts/{id}/proof",
+    tag = "owners",
+    params(OfMinerPayout),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PaymentProof>
+    )),
+    security(("session" = []))
+)]
+async fn payout_proof(
+    State(app): State<App>,
+    Named((address, id)): Named<OfMinerPayout>,
+    asked: Asked,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let found = app.private.read(asked.min_index, move |view| {
+        let payout = view.payout(id)?;
+        Ok(payout.filter(|it| it.payees.iter().any(|payee| payee.address == session.miner)))
+    });
+    let missing = || format!("this address has no payout {id}");
+    let found = found.await?.or_not_found(missing)?;
+    Ok(not_kept(payment_proof(found)?))
 }
 
 async fn read_referral(

@@ -38,6 +38,7 @@ mod owners;
 mod panel;
 mod price;
 mod probes;
+mod proofs;
 mod refusals;
 mod resources;
 mod rules;

@@ -3,11 +3,13 @@ import { lazy, useEffect, useRef, useState } from "react";
 import { forgetSettings, type MadeToken, settingsQuery } from "@/api/ownership";
 import { serviceQuery } from "@/api/service";
 import { endSession, type SessionState, useSessionState } from "@/api/session";
+import { adapter } from "@/lib/coin";
 import { preloadable } from "@/lib/preload";
 import { Loaded } from "@/ui/panel";
 import { HiddenSection } from "./hidden";
 import { LabelsSection } from "./labels";
 import { OwningAccountSection } from "./owning-account";
+import { PaymentProofSection } from "./payment-proof";
 import { Proof } from "./proof";
 import { ReferralSection } from "./referral";
 import { RequiredSection } from "./required";
@@ -91,6 +93,7 @@ function Settings({
           <RequiredSection address={address} settings={settings} />
           <TokensSection address={address} settings={settings} onMade={onMade} />
           <LabelsSection address={address} settings={settings} />
+          {adapter.checkPayment && <PaymentProofSection address={address} />}
         </>
       )}
     </Loaded>
