@@ -3,15 +3,18 @@
 //! Node 1 has the pool's wallet and the miners. Node 3 has no wallet, and dies as the leader after it has
 //! stored the payout's transaction. Node 2 has no Monero section, and finishes the payout.
 
+mod address;
 mod browser;
 mod mining;
 mod operations;
+mod wallets;
 mod world;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::SigningKey;
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
+use raftpool_tests::command::holds;
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::story::atomic;
 use raftpool_tests::wait;
@@ -33,9 +36,10 @@ async fn run(world: &mut World) -> Result<()> {
     let block = mining::mine(world).await?;
     check_readiness(world).await?;
     world.step("prove ownership");
-    prove_ownership(world).await?;
+    let session = prove_ownership(world).await?;
     let backup = operations::back_up(world)?;
     let payout = pay(world, &block).await?;
+    prove_payment(world, &session, &payout).await?;
     world.step("verify, export, replay, doctor and the site");
     let browsing = browser::switch_coins(world)?;
     let inspected = operations::inspect(world).await;
@@ -62,12 +66,12 @@ async fn check_readiness(world: &World) -> Result<()> {
     .await
 }
 
-/// Only a signature with the wallet's spend key opens a session.
-async fn prove_ownership(world: &World) -> Result<()> {
+/// Only a signature with the wallet's spend key opens a session, which is returned.
+async fn prove_ownership(world: &World) -> Result<String> {
     let api = world.first.addresses().context("node 1 is down")?.api;
     let payee = world.payee.address();
     let url = |end: &str| format!("http://{api}/api/v1/coins/monero/miners/{payee}/{end}");
-    let http = reqwest::Client::new();
+    let (http, mut session) = (reqwest::Client::new(), None);
     for (key, is_proof) in [(SigningKey::View, false), (SigningKey::Spend, true)] {
         let challenge: Value = http.post(url("challenge")).send().await?.json().await?;
         let text = challenge["text"].as_str();
@@ -78,7 +82,28 @@ async fn prove_ownership(world: &World) -> Result<()> {
         let has_session = opened["session"].is_string();
         ensure!(has_session == is_proof, "{key:?} key: {status} {opened}");
         ensure!(is_proof || status == 401, "{key:?} key: {status} {opened}");
+        session = opened["session"].as_str().map(str::to_owned);
     }
+    session.context("no session")
+}
+
+/// The operator and the payee get the same transaction key, and the payee's wallet accepts it.
+async fn prove_payment(world: &World, session: &str, payout: &Value) -> Result<()> {
+    let api = world.first.addresses().context("node 1 is down")?.api;
+    let (payee, id) = (world.payee.address(), payout["id"].to_string());
+    let url = format!("http://{api}/api/v1/coins/monero/miners/{payee}/payouts/{id}/proof");
+    let request = reqwest::Client::new().get(url).bearer_auth(session);
+    let proof: Value = request.send().await?.json().await?;
+    let field = |name: &str| proof[name].as_str().with_context(|| format!("{proof}"));
+    let (hash, key) = (field("tx_hash")?, field("tx_key")?);
+    let node = &world.pool.member(1)?.process;
+    let printed = node.tell(&["payout", "proof"], &[&id, "--coin", world::COIN])?;
+    holds(&printed, &format!("transaction key: {key}"))?;
+    ensure!(!node.log().contains(key), "the key is in the log");
+    let checked = world.payee.check_tx_key(hash.parse()?, key, payee.as_str());
+    let received = u128::from(checked.await?);
+    let is_equal = atomic(&payout["transfer_atomic"]) == Some(received);
+    ensure!(is_equal, "the key proves {received}: {payout}");
     Ok(())
 }
 

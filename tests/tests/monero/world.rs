@@ -103,6 +103,7 @@ address = "{address}"
 urls = ["{url}"]
 [coins.monero.options]
 randomx_mode = "light"
+fee_priority = "normal"
 daemon_username = "{username}"
 daemon_password_file = "monerod-password"
 [coins.monero.stratum]

@@ -154,10 +154,8 @@ impl PayoutChain for MoneroChain {
 impl OutputSource for MoneroChain {
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
         Box::pin(async move {
-            let query =
-                |daemon: Daemon| async move { daemon.is_key_image_spent(&[KeyImage(input)]).await };
-            let statuses = self.0.daemons.query(query).await.map_err(daemon_error)?;
-            Ok(statuses == [KeyImageStatus::SpentInChain])
+            let statuses = self.0.key_image_statuses(&[KeyImage(input)]).await;
+            Ok(statuses.map_err(daemon_error)? == [KeyImageStatus::SpentInChain])
         })
     }
 }

@@ -9,7 +9,9 @@
 
 mod chain;
 mod daemon;
+mod destinations;
 mod errors;
+mod key_images;
 mod link;
 mod local;
 mod pool;
@@ -27,14 +29,17 @@ use raftpool_ledger::Cluster;
 use raftpool_monero_chain::{Address, DaemonSet, Network};
 
 use crate::chain::MoneroChain;
+use crate::key_images::KeyImageCache;
 use crate::link::Link;
 use crate::pool::Pool;
 use crate::wallet::MoneroWallet;
 
+pub use errors::signing_obstacle;
 pub use link::WalletPeers;
 pub use local::LocalWallet;
 pub use raftpool_monero_chain::ViewKey;
-pub use rules::{BLOCK_STABILITY_BLOCKS, PAYOUT_STABILITY_BLOCKS};
+pub use raftpool_monero_chain::wallet::Priority;
+pub use rules::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION, PAYOUT_STABILITY_BLOCKS};
 pub use server::WalletServer;
 
 /// Lists the IDs of the cluster's other members as of now.
@@ -60,6 +65,8 @@ pub struct MoneroPayouts {
     pub peers: Option<Arc<dyn WalletPeers>>,
     /// The view key of the pool's address. Without it, blocks wait until a wallet has provided it.
     pub view_key: Option<ViewKey>,
+    /// The fee priority of the payouts that this node plans and signs as the leader.
+    pub fee_priority: Priority,
 }
 
 impl MoneroPayouts {
@@ -75,6 +82,8 @@ impl MoneroPayouts {
             wallet: self.wallet.map(Link::Local),
             peers: self.peers,
             view_key: self.view_key.map_or_else(OnceLock::new, OnceLock::from),
+            fee_priority: self.fee_priority,
+            key_images: KeyImageCache::default(),
         });
         PayoutCoin {
             chain: Arc::new(MoneroChain(pool.clone())),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raftpool_coin::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
-use raftpool_monero_chain::wallet::Payee;
+use raftpool_monero_chain::wallet::{Payee, Priority};
 use raftpool_monero_chain::{Address, Hash, KeyImage, Network};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -41,19 +41,25 @@ pub(crate) enum Call {
     ViewKey,
     /// `bool`: whether it could scan its daemon's new blocks.
     Refresh,
+    /// `()`: the same, but a failure is the wallet's own error. It is not sent to peers.
+    Reconnect,
     /// `u64`.
     Height,
     /// `Vec<Output>`: the unspent ones, including locked and frozen ones.
     Outputs,
     /// `Vec<Transfer>`: the outgoing ones from this height on.
     Spends(u64),
+    /// `Vec<Transfer>`: all in the block at this height. Release 0.3.0 does not know it.
+    Transfers(u64),
     /// `()`.
     Thaw,
     /// [`Built`].
     Build(Order),
+    /// `()`: builds an order that is not in the ledger, and discards it. Release 0.3.0 does not know it.
+    Probe(Order),
 }
 
-/// The part of a payout that decides what is signed.
+/// What is signed: the relevant part of a payout, and the fee priority.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Order {
     pub(crate) payout_id: u64,
@@ -61,10 +67,13 @@ pub(crate) struct Order {
     /// The first is the anchor.
     pub(crate) inputs: Vec<KeyImage>,
     pub(crate) fee_budget_atomic: u64,
+    /// The leader chooses it. Release 0.3.0 neither sends nor reads it, and uses the lowest.
+    #[serde(default)]
+    pub(crate) priority: Priority,
 }
 
 impl Order {
-    pub(crate) fn of(payout: &Payout) -> Self {
+    pub(crate) fn of(payout: &Payout, priority: Priority) -> Self {
         let payees = payout.payees.iter();
         Self {
             payout_id: payout.id,
@@ -73,6 +82,7 @@ impl Order {
                 .collect(),
             inputs: payout.inputs.iter().copied().map(KeyImage).collect(),
             fee_budget_atomic: payout.fee_budget_atomic(),
+            priority,
         }
     }
 
@@ -140,14 +150,17 @@ impl Link {
         let result = match self {
             Self::Local(wallet) => wallet.execute(call).await?,
             Self::Peer(node_id, peers) => {
-                let timeout = match call {
-                    Call::Build(_) => BUILD_TIMEOUT,
-                    _ => READ_TIMEOUT,
+                // A wallet that hangs on a payee can outlast the request to its node.
+                let (timeout, kind) = match call {
+                    Call::Build(_) | Call::Probe(_) => (BUILD_TIMEOUT, WalletErrorKind::TooSlow),
+                    _ => (READ_TIMEOUT, WalletErrorKind::Unreachable),
                 };
                 let request = serde_json::to_vec(&call).map_err(unavailable)?;
                 let response = peers.ask(*node_id, request, timeout).await;
-                let response =
-                    response.map_err(|error| unavailable(format!("{}: {error}", self.name())))?;
+                let response = response.map_err(|error| WalletError {
+                    kind,
+                    message: format!("{}: {error}", self.name()),
+                })?;
                 match serde_json::from_slice(&response).map_err(|_| self.undecodable())? {
                     Response::Done(result) => result,
                     Response::Failed { kind, message } => {

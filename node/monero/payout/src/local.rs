@@ -6,9 +6,7 @@
 use std::sync::Arc;
 
 use raftpool_coin::payout::WalletError;
-use raftpool_monero_chain::wallet::{
-    Output, Payee, Priority, SignedTransaction, TransferKind, code,
-};
+use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, TransferKind, code};
 use raftpool_monero_chain::{ChainError, Wallet};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
@@ -38,23 +36,30 @@ impl LocalWallet {
     pub(crate) async fn execute(&self, call: Call) -> Result<Value, WalletError> {
         let client = &self.client;
         let result = match call {
-            Call::Address => client.address().await.map(|it| json!(it.as_str())),
+            // Every use of a wallet begins with this call, so one that cannot sign is never chosen.
+            Call::Address => {
+                client.check_can_sign().await.map_err(wallet_error)?;
+                client.address().await.map(|it| json!(it.as_str()))
+            }
             Call::ViewKey => client.view_key().await.map(|key| json!(key)),
             Call::Height => client.tip_height().await.map(|height| json!(height)),
             Call::Outputs => client.unspent_outputs().await.map(|all| json!(all)),
             Call::Refresh => match client.refresh().await {
-                // Several codes mean that the daemon is unreachable.
+                // The codes do not distinguish an unreachable daemon from an incompatible one.
                 Err(error) if error.code().is_some_and(|it| it != code::NOT_OPEN) => {
                     Ok(json!(false))
                 }
                 result => result.map(|()| json!(true)),
             },
+            Call::Reconnect => client.refresh().await.map(|()| Value::Null),
             Call::Spends(from) => client.transfers(from..=u64::MAX).await.map(|mut all| {
                 all.retain(|transfer| transfer.kind == TransferKind::Out);
                 json!(all)
             }),
+            Call::Transfers(at) => client.transfers(at..=at).await.map(|all| json!(all)),
             Call::Thaw => return self.exclusively(None).await,
             Call::Build(order) => return self.exclusively(Some(order)).await,
+            Call::Probe(order) => return self.exclusively(Some(order)).await.map(|_| Value::Null),
         };
         result.map_err(wallet_error)
     }
@@ -123,20 +128,20 @@ async fn sign(
         }
     }
     let Some(amount_atomic) = own_transfer_atomic(order, outputs) else {
-        return client.build_transaction(payees, Priority::Low).await;
+        return client.build_transaction(payees, order.priority).await;
     };
     let mut all = payees.to_vec();
     all.push(Payee {
         address: client.address().await?,
         amount_atomic,
     });
-    let larger = match client.build_transaction(&all, Priority::Low).await {
+    let larger = match client.build_transaction(&all, order.priority).await {
         Ok(built) if built.fee_atomic <= order.fee_budget_atomic => return Ok(built),
         Err(error) if error.code().is_none() => return Err(error),
         larger => larger,
     };
     // The additional output was too expensive. If the anchor needs it, the payout is planned anew.
-    let plain = client.build_transaction(payees, Priority::Low).await?;
+    let plain = client.build_transaction(payees, order.priority).await?;
     match order.inputs.first() {
         Some(anchor) if !plain.key_images.contains(anchor) => larger,
         _ => Ok(plain),

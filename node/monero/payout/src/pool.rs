@@ -3,12 +3,18 @@
 use std::sync::{Arc, OnceLock};
 
 use raftpool_coin::payout::{DaemonError, WalletError};
-use raftpool_ledger::Cluster;
-use raftpool_monero_chain::{Address, DaemonSet, Network, ViewKey};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, WALLET_VERSION};
+use raftpool_monero_chain::daemon::{FeeEstimate, KeyImageStatus};
+use raftpool_monero_chain::wallet::Priority;
+use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, KeyImage, Network, ViewKey};
 
 use crate::OtherNodes;
-use crate::errors::daemon_error;
-use crate::link::{Call, Link, READ_TIMEOUT, WalletPeers};
+use crate::errors::{daemon_error, unavailable};
+use crate::key_images::KeyImageCache;
+use crate::link::{Call, Link, Order, READ_TIMEOUT, WalletPeers};
+use crate::rules;
 
 pub(crate) struct Pool {
     pub(crate) daemons: DaemonSet,
@@ -21,6 +27,8 @@ pub(crate) struct Pool {
     pub(crate) peers: Option<Arc<dyn WalletPeers>>,
     /// Kept in memory only. It is checked against the address, so it may come from any wallet.
     pub(crate) view_key: OnceLock<ViewKey>,
+    pub(crate) fee_priority: Priority,
+    pub(crate) key_images: KeyImageCache,
 }
 
 impl Pool {
@@ -30,6 +38,62 @@ impl Pool {
         };
         let members = peers.other_members().into_iter();
         members.map(|id| Link::Peer(id, peers.clone())).collect()
+    }
+
+    /// The status of each key image. The mempool's part of it may be as old as the newest block.
+    pub(crate) async fn key_image_statuses(
+        &self,
+        wanted: &[KeyImage],
+    ) -> Result<Vec<KeyImageStatus>, ChainError> {
+        let cache = &self.key_images;
+        cache.statuses(&self.daemons, &*self.cluster, wanted).await
+    }
+
+    /// The least fee of a transaction that this wallet builds at the configured priority.
+    pub(crate) async fn estimate_fee_atomic(
+        &self,
+        link: &Link,
+        inputs: usize,
+        payees: usize,
+    ) -> Result<u64, WalletError> {
+        let (priority, fees) = (self.priority_of(link)?, self.fees().await?);
+        rules::fee_atomic(&fees, priority, rules::weight_min(inputs, payees))
+            .ok_or_else(|| unavailable(format!("the daemon has no fee for priority {priority:?}")))
+    }
+
+    /// The priority at which this wallet builds an order.
+    pub(crate) async fn priority_for(
+        &self,
+        link: &Link,
+        order: &Order,
+    ) -> Result<Priority, WalletError> {
+        let wanted = self.priority_of(link)?;
+        if wanted == Priority::Low {
+            return Ok(wanted);
+        }
+        Ok(rules::affordable_priority(
+            &self.fees().await?,
+            wanted,
+            order,
+        ))
+    }
+
+    /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a higher
+    /// estimate, each of its transactions would look underpriced and be replaced.
+    fn priority_of(&self, link: &Link) -> Result<Priority, WalletError> {
+        let finalized = read(&*self.cluster, |state| {
+            LedgerView::new(state).finalized_version()
+        });
+        let is_finalized = finalized.map_err(unavailable)?.version >= WALLET_VERSION;
+        Ok(match link {
+            Link::Peer(..) if !is_finalized => Priority::Low,
+            _ => self.fee_priority,
+        })
+    }
+
+    async fn fees(&self) -> Result<FeeEstimate, WalletError> {
+        let query = |daemon: Daemon| async move { daemon.fee_estimate().await };
+        self.daemons.query(query).await.map_err(unavailable)
     }
 
     /// The view key, from this wallet unless it is known already.

@@ -1,7 +1,8 @@
 //! When things are final, and what a transaction looks like. Nothing here calls anything.
 
 use raftpool_coin::payout::{InputRequest, Selection, Tip};
-use raftpool_monero_chain::wallet::Output;
+use raftpool_monero_chain::daemon::FeeEstimate;
+use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{Address, AddressKind, COINBASE_LOCK_BLOCKS, Network, PAYEES_MAX};
 
 use crate::link::Order;
@@ -15,8 +16,8 @@ pub const BLOCK_STABILITY_BLOCKS: u64 = COINBASE_LOCK_BLOCKS;
 pub(crate) const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
 /// What the first block of any network creates.
 const EMISSION_MAX_ATOMIC: u64 = 1 << 45;
-/// One more output is kept for [`own_transfer_atomic`].
-const PAYEES_PER_TRANSACTION: usize = PAYEES_MAX as usize - 1;
+/// The most payees of a payout. One more output is kept for a transfer to the pool itself.
+pub const PAYEES_PER_TRANSACTION: usize = PAYEES_MAX as usize - 1;
 /// The wallet rejects a transaction of about 140 inputs.
 const INPUTS_MAX: usize = 100;
 /// Two for each payout that may be open, because change cannot be used until it is stable.
@@ -85,6 +86,27 @@ pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u
     }
     let useful = others.iter().filter(|it| it.amount_atomic > paid).count();
     (useful < OUTPUTS_WANTED && spare / 2 > paid).then_some(spare / 2)
+}
+
+/// The fee for this weight; `None` if the daemon has no rate for the priority.
+pub(crate) fn fee_atomic(fees: &FeeEstimate, priority: Priority, weight: u64) -> Option<u64> {
+    let rate = match priority {
+        Priority::Low => fees.per_weight_atomic,
+        higher => *fees.by_priority_atomic.get(higher as usize - 1)?,
+    };
+    Some(rate.saturating_mul(weight))
+}
+
+/// The highest priority up to `wanted` that the order's budget covers, or else the lowest. A signed payout
+/// keeps its budget, so its replacement must remain possible after the priority is raised.
+pub(crate) fn affordable_priority(fees: &FeeEstimate, wanted: Priority, order: &Order) -> Priority {
+    let weight = weight_min(order.inputs.len(), order.transfers.len());
+    let is_affordable = |priority: &Priority| {
+        let fee = fee_atomic(fees, *priority, weight);
+        *priority <= wanted && fee.is_some_and(|fee| fee <= order.fee_budget_atomic)
+    };
+    let higher = [Priority::Highest, Priority::Elevated, Priority::Normal];
+    higher.into_iter().find(is_affordable).unwrap_or_default()
 }
 
 /// The least weight of a transaction with change. Real ones are 1 to 10 percent heavier.

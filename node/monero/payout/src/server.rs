@@ -1,7 +1,7 @@
 //! Lends this node's wallet to the other nodes.
 //!
 //! It signs only an open payout of its own ledger, and only for the leader, so a node cannot spend
-//! anything through it that the ledger has not recorded.
+//! anything through it that the ledger has not recorded. The transaction of a probe never leaves this node.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ impl WalletServer {
             .permits
             .try_acquire()
             .map_err(|_| "the wallet is busy")?;
-        let is_reserved = matches!(call, Call::Build(_) | Call::Thaw);
+        let is_reserved = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
         if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
@@ -72,7 +72,7 @@ impl WalletServer {
         let (open, paused) = found.map_err(|error| error.to_string())?;
         let is_recorded = open
             .iter()
-            .any(|payout| Order::of(payout) == *order && !payout.awaits_approval());
+            .any(|payout| Order::of(payout, order.priority) == *order && !payout.awaits_approval());
         if !is_recorded || paused.is_some() {
             return Err(
                 "the request does not match an open payout that is ready for signing".into(),

@@ -10,10 +10,57 @@ use super::slots::Nonces;
 use super::{Chain, Tip};
 use crate::obstacle::Obstacle;
 
-/// The topoheight at which each anchor was first seen spent by another transaction. A daemon does not say
-/// where an output was spent, so the spend counts as stable once that topoheight is.
+/// A daemon can keep a transaction in its mempool after another one has spent its anchor. So the anchor of
+/// a transaction that stays pending is still checked, at multiples of this height.
+const PENDING_CHECK_BLOCKS: u64 = 10;
+
+/// What is known about the anchors that no variant has spent.
 #[derive(Default)]
-pub(super) struct SpentSince(Mutex<HashMap<Input, u64>>);
+pub(super) struct Anchors(Mutex<HashMap<Input, Anchor>>);
+
+#[derive(Clone, Copy)]
+enum Anchor {
+    /// A variant is pending, and the anchor counts as unspent below this topoheight.
+    PendingUntil(u64),
+    /// It was first seen spent by another transaction at this topoheight. A daemon does not say where an
+    /// output was spent, so the spend counts as stable once that topoheight is.
+    SpentSince(u64),
+}
+
+impl Anchors {
+    /// Whether to check an anchor although a variant is pending. All anchors are due at the same heights,
+    /// so that they can share a query.
+    fn is_check_due(&self, anchor: Input, topoheight: u64) -> bool {
+        let after = |blocks: u64| (topoheight + blocks).next_multiple_of(PENDING_CHECK_BLOCKS);
+        let mut anchors = self.0.lock();
+        let first = Anchor::PendingUntil(after(PENDING_CHECK_BLOCKS));
+        match anchors.entry(anchor).or_insert(first) {
+            Anchor::PendingUntil(until) if topoheight < *until => false,
+            Anchor::PendingUntil(until) => {
+                *until = after(1);
+                true
+            }
+            Anchor::SpentSince(_) => true,
+        }
+    }
+
+    fn note_unspent(&self, anchor: Input) {
+        let mut anchors = self.0.lock();
+        if let Some(Anchor::SpentSince(_)) = anchors.get(&anchor) {
+            anchors.remove(&anchor);
+        }
+    }
+
+    /// Returns the topoheight since which it is known as spent.
+    fn note_spent(&self, anchor: Input, topoheight: u64) -> u64 {
+        let mut anchors = self.0.lock();
+        if let Some(Anchor::SpentSince(since)) = anchors.get(&anchor) {
+            return *since;
+        }
+        anchors.insert(anchor, Anchor::SpentSince(topoheight));
+        topoheight
+    }
+}
 
 impl Chain {
     /// The state of an anchor, expressed as an account whose only nonce is the payout's.
@@ -29,24 +76,52 @@ impl Chain {
             let (ours, reserved) = (tip.topoheight, payout.reserved_height);
             return Err(Obstacle::BelowReservation { ours, reserved });
         }
-        let is_spent = outputs.is_spent(anchor).await;
-        let is_spent = is_spent.map_err(Obstacle::daemon("spent outputs"))?;
-        let own = match is_spent {
-            true => self.executions(payout).await?.into_iter().flatten().next(),
-            false => None,
-        };
-        let spent_at = if is_spent && own.is_none() {
-            // Read after the anchor, so that it is not below the block that spent it.
-            let now = self.believed_tip().await?.topoheight;
-            Some(*self.spent_since.0.lock().entry(anchor).or_insert(now))
-        } else {
-            self.spent_since.0.lock().remove(&anchor);
-            own.map(|execution| execution.topoheight)
-        };
+        let spent_at = self.spent_at(outputs, payout, anchor, tip).await?;
         let is_stable = spent_at.is_some_and(|at| at <= tip.stable_topoheight);
         Ok(Nonces {
-            top: payout.nonce + u64::from(is_spent),
+            top: payout.nonce + u64::from(spent_at.is_some()),
             stable: payout.nonce + u64::from(is_stable),
         })
+    }
+
+    /// Querying an output is expensive for a daemon, so the payout's variants are consulted first.
+    ///
+    /// A pending variant can hide a foreign spend for some blocks. That only delays the alarm: all that
+    /// happens to a signed payout with a free anchor is sending and signing variants that spend it.
+    async fn spent_at(
+        &self,
+        outputs: &dyn OutputSource,
+        payout: &Payout,
+        anchor: Input,
+        tip: &Tip,
+    ) -> Result<Option<u64>, Obstacle> {
+        if let Some(topoheight) = self.executed_at(payout, anchor).await? {
+            return Ok(Some(topoheight));
+        }
+        let mempools = self.mempools(payout).await;
+        let is_pending = mempools.is_ok_and(|mempools| mempools.pending.contains(&true));
+        if is_pending && !self.anchors.is_check_due(anchor, tip.topoheight) {
+            return Ok(None);
+        }
+        let is_spent = outputs.is_spent(anchor).await;
+        if !is_spent.map_err(Obstacle::daemon("spent outputs"))? {
+            self.anchors.note_unspent(anchor);
+            return Ok(None);
+        }
+        // A variant may have been executed in the meantime.
+        if let Some(topoheight) = self.executed_at(payout, anchor).await? {
+            return Ok(Some(topoheight));
+        }
+        // Read after the anchor, so that it is not below the block that spent it.
+        let now = self.believed_tip().await?.topoheight;
+        Ok(Some(self.anchors.note_spent(anchor, now)))
+    }
+
+    async fn executed_at(&self, payout: &Payout, anchor: Input) -> Result<Option<u64>, Obstacle> {
+        let execution = self.executions(payout).await?.into_iter().flatten().next();
+        if execution.is_some() {
+            self.anchors.0.lock().remove(&anchor);
+        }
+        Ok(execution.map(|execution| execution.topoheight))
     }
 }

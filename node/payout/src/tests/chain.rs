@@ -1,6 +1,6 @@
 //! A small chain of outputs with its daemon and wallet. An unbound wallet picks other inputs every time.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -8,6 +8,8 @@ use raftpool_coin::payout::*;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
 use raftpool_ledger::view::Payout;
+
+use super::isolation::{Fault, strike};
 
 pub(super) const STABILITY: u64 = 20;
 pub(super) const PARAMS: CoinParams = CoinParams {
@@ -29,7 +31,7 @@ pub(super) struct Tx {
     pub(super) hash: [u8; 32],
     pub(super) inputs: Vec<Input>,
     pub(super) transfers: Vec<(String, u64)>,
-    fee: u64,
+    pub(super) fee: u64,
     change: u64,
 }
 
@@ -39,6 +41,9 @@ pub(super) struct State {
     serial: u64,
     /// Outputs from blocks, which are unlocked.
     received: Vec<(Input, u64)>,
+    received_at: BTreeMap<Input, u64>,
+    /// The height at which the ledger was created. Blocks are two minutes apart.
+    pub(super) created_height: u64,
     built: Vec<Tx>,
     pub(super) mempool: Vec<Tx>,
     pub(super) executed: Vec<(Tx, u64)>,
@@ -49,6 +54,10 @@ pub(super) struct State {
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
+    /// Payees on whom the wallet fails.
+    pub(super) faults: BTreeMap<String, Fault>,
+    /// How often the daemon was asked whether an output is spent.
+    pub(super) anchor_queries: u64,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub(super) surcharge: u64,
 }
@@ -57,7 +66,48 @@ impl State {
     pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
         self.serial += 1;
         self.received.push((id(self.serial), amount));
+        self.received_at.insert(id(self.serial), self.height);
         id(self.serial)
+    }
+
+    pub(super) fn undo_receipt(&mut self, input: Input) {
+        self.received.retain(|(other, _)| *other != input);
+        self.received_at.remove(&input);
+    }
+
+    /// Where an output was created, or a transaction executed.
+    fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
+        let executed = self.executed.iter().find(|(tx, _)| tx.hash == *hash);
+        let received_at = self.received_at.get(hash).copied();
+        received_at.or(executed.map(|(_, at)| *at))
+    }
+
+    /// Whether a wallet with this restore height recognizes a transaction as its own.
+    fn is_seen_spending(&self, tx: &Tx, restore_height: u64) -> bool {
+        let mut inputs = tx.inputs.iter();
+        inputs.any(|input| self.height_of(input) >= Some(restore_height))
+    }
+
+    /// The unspent outputs that a wallet with this restore height has, with their heights.
+    fn outputs_since(&self, restore_height: u64) -> Vec<(Input, u64, u64)> {
+        let placed = |(input, amount)| Some((input, amount, self.height_of(&input)?));
+        let all = self.outputs(0).into_iter().filter_map(placed);
+        all.filter(|(_, _, at)| *at >= restore_height).collect()
+    }
+
+    fn block_at(&self, height: u64, miner: &str) -> ChainBlock {
+        ChainBlock {
+            hash: id(height),
+            height,
+            miner: miner.into(),
+            difficulty: vec![1],
+            timestamp_ms: 1_700_000_000_000 + 120_000 * height - 120_000 * self.created_height,
+            ordered: Some(OrderedBlock {
+                topoheight: height,
+                miner_reward_atomic: 1,
+                total_fees_atomic: 0,
+            }),
+        }
     }
 
     fn is_spent(&self, input: &Input) -> bool {
@@ -146,8 +196,9 @@ fn fee_of(inputs: &[Input]) -> u64 {
     100 + 50 * inputs.len().max(1) as u64
 }
 
+/// The chain, and the restore height of the wallet.
 #[derive(Clone, Default)]
-pub(super) struct Fake(pub(super) Arc<Mutex<State>>);
+pub(super) struct Fake(pub(super) Arc<Mutex<State>>, pub(super) u64);
 
 impl Fake {
     fn with<'a, T: Send + 'a, E: Send + 'a>(
@@ -176,24 +227,24 @@ impl Daemon for Fake {
         })
     }
 
-    fn block(&self, _: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
-        self.with(|_| None)
+    fn block(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
+        self.with(|state| Some(state.block_at(*state.received_at.get(&hash)?, "pool")))
     }
 
     fn ordered_blocks(
         &self,
-        _: u64,
-        _: u64,
+        first: u64,
+        last: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, DaemonError>> {
-        unreachable!("these tests run no scanner")
+        self.with(|state| Vec::from_iter((first..=last).map(|at| state.block_at(at, "another"))))
     }
 
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
-            let (_, at) = state.executed.iter().find(|(tx, _)| tx.hash == hash)?;
+            let at = state.height_of(&hash)?;
             Some(Execution {
-                block_hash: id(*at),
-                topoheight: *at,
+                block_hash: id(at),
+                topoheight: at,
             })
         })
     }
@@ -205,7 +256,10 @@ impl Daemon for Fake {
 
 impl OutputSource for Fake {
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
-        self.with(|state| state.is_spent(&input))
+        self.with(|state| {
+            state.anchor_queries += 1;
+            state.is_spent(&input)
+        })
     }
 }
 
@@ -279,7 +333,7 @@ impl PayoutChain for Fake {
 
 impl Wallet for Fake {
     fn name(&self) -> String {
-        "wallet".into()
+        format!("wallet from height {}", self.1)
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
@@ -299,7 +353,28 @@ impl Wallet for Fake {
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
-        self.with(|state| state.outputs(0).iter().map(|it| it.1).sum::<u64>())
+        self.with(|state| {
+            state
+                .outputs_since(self.1)
+                .iter()
+                .map(|it| it.1)
+                .sum::<u64>()
+        })
+    }
+
+    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+        self.with(|state| match entry.kind {
+            EntryKind::Spend => (state.executed.iter())
+                .any(|(tx, _)| tx.hash == entry.hash && state.is_seen_spending(tx, self.1)),
+            EntryKind::Reward | EntryKind::Income => state.height_of(&entry.hash) >= Some(self.1),
+        })
+    }
+
+    fn oldest_output(&self) -> BoxFuture<'_, Result<Option<([u8; 32], u64)>, WalletError>> {
+        self.with(|state| {
+            let outputs = state.outputs_since(self.1).into_iter();
+            outputs.map(|it| (it.0, it.2)).min_by_key(|it| it.1)
+        })
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
@@ -315,15 +390,20 @@ impl Wallet for Fake {
             fee_atomic: tx.fee,
             ..WalletSpend::default()
         };
-        self.with(|state| Vec::from_iter(state.executed.iter().map(spend)))
+        self.with(|state| {
+            let executed = state.executed.iter();
+            let seen = executed.filter(|(tx, _)| state.is_seen_spending(tx, self.1));
+            Vec::from_iter(seen.map(spend))
+        })
     }
 
     fn estimate_fee_atomic<'a>(
         &'a self,
-        _: &'a [(String, u64)],
+        transfers: &'a [(String, u64)],
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
-        self.with(|_| fee_of(inputs))
+        let payees = transfers.iter().map(|it| it.0.clone()).collect();
+        Box::pin(async move { strike(self, true, payees).await.map(|()| fee_of(inputs)) })
     }
 
     fn build<'a>(
@@ -355,9 +435,11 @@ impl Wallet for Fake {
                 inputs: tx.inputs,
                 coin_data: b"key".to_vec(),
             });
-        Box::pin(std::future::ready(
-            signed.ok_or_else(|| WalletError::other("not enough money")),
-        ))
+        let payees = payout.payees.iter().map(|it| it.address.clone()).collect();
+        Box::pin(async move {
+            strike(self, false, payees).await?;
+            signed.ok_or_else(|| WalletError::other("not enough money"))
+        })
     }
 
     fn select_inputs<'a>(

@@ -10,7 +10,7 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::daemon_set::Health;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, TARGET_BLOCK_TIME};
 use raftpool_monero_mining::{Condition as Jobs, Feed, MoneroParts};
-use raftpool_monero_payout::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
+use raftpool_monero_payout::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
@@ -39,6 +39,7 @@ pub(super) struct MoneroChain {
     /// This node's own daemons, followed by those borrowed from other nodes.
     daemons: DaemonSet,
     wallet: Option<LocalWallet>,
+    fee_priority: Priority,
     daemon_server: DaemonServer,
     wallet_server: Option<WalletServer>,
     /// `None` unless this node mines Monero.
@@ -73,6 +74,7 @@ impl MoneroChain {
             pool_address: config::pool_address_of(&config)?,
             timing: config.sections.payout.clone(),
             randomx_mode: config.options::<Options>()?.randomx_mode.into(),
+            fee_priority: config.options::<Options>()?.fee_priority.into(),
             daemon_server: DaemonServer::new(own.clone(), daemons.clone()),
             wallet_server: wallet.clone().map(|it| WalletServer::new(it, cluster)),
             peers,
@@ -157,6 +159,7 @@ impl Chain for MoneroChain {
             wallet: self.wallet.clone(),
             peers: (!parts.hides_peer_wallets).then_some(peers),
             view_key: None,
+            fee_priority: self.fee_priority,
         };
         let service_parts = PayoutParts {
             cluster: parts.cluster,

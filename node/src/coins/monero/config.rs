@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_monero_chain::{Address, AddressKind, Daemon, HttpTransport, Login, Network, Wallet};
+use raftpool_monero_payout::Priority;
 use raftpool_randomx::Mode;
 use raftpool_stratum::Protocol;
 use schemars::JsonSchema;
@@ -44,6 +45,10 @@ pub(super) struct Options {
     /// slower, and "auto" uses fast mode while enough memory is available.
     #[serde(deserialize_with = "word")]
     pub(super) randomx_mode: RandomxMode,
+    /// Fee priority of the payouts that this node creates as the leader: "low", "normal", "elevated" or
+    /// "highest". They cost about 1, 4, 16 and 200 times the minimum fee.
+    #[serde(deserialize_with = "word")]
+    pub(super) fee_priority: FeePriority,
     /// Username of the daemons' `--rpc-login`. It applies to every URL in `daemon.urls`.
     daemon_username: Option<String>,
     /// File containing the daemons' RPC password. Must be set together with `daemon_username`.
@@ -66,6 +71,28 @@ impl From<RandomxMode> for Mode {
             RandomxMode::Auto => Self::Auto,
             RandomxMode::Light => Self::Light,
             RandomxMode::Fast => Self::Fast,
+        }
+    }
+}
+
+/// How much a payout pays to get into a block during a backlog.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum FeePriority {
+    #[default]
+    Low,
+    Normal,
+    Elevated,
+    Highest,
+}
+
+impl From<FeePriority> for Priority {
+    fn from(priority: FeePriority) -> Self {
+        match priority {
+            FeePriority::Low => Self::Low,
+            FeePriority::Normal => Self::Normal,
+            FeePriority::Elevated => Self::Elevated,
+            FeePriority::Highest => Self::Highest,
         }
     }
 }

@@ -7,15 +7,16 @@ use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddCoin, Command, HoldAddress, PausePayouts, Scheme, Settings, Share,
+    AddCoin, BeginAnew, Command, FinalizeVersion, HoldAddress, PausePayouts, Scheme, Settings,
+    Share,
 };
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, credit_shares, finalize_version, record_block, sample_settings,
-    sample_share, settle_block,
+    MemoryCluster, change_settings, credit_shares, record_block, sample_settings, sample_share,
+    settle_block,
 };
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_ledger::weights::MINERS_PER_STEP;
-use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 use raftpool_monero_chain::{Address, PAYEES_MAX, coin};
 
 use super::XMR;
@@ -36,6 +37,10 @@ impl Clock for Ledger {
 
 impl Ledger {
     pub(super) fn new(pool_address: &Address) -> Arc<Self> {
+        Self::with_version(pool_address, COMMAND_VERSION)
+    }
+
+    pub(super) fn with_version(pool_address: &Address, version: u32) -> Arc<Self> {
         let ledger = Self {
             memory: Arc::default(),
             now_ms: AtomicU64::new(1_700_000_000_000),
@@ -55,7 +60,11 @@ impl Ledger {
             reason: "test".into(),
         };
         for body in [
-            finalize_version(1),
+            Body::FinalizeVersion(FinalizeVersion {
+                version,
+                reason: "test".into(),
+                term: 1,
+            }),
             change_settings(sample_settings()),
             Body::AddCoin(add),
         ] {
@@ -64,6 +73,20 @@ impl Ledger {
             assert_eq!(committed.outcome, Outcome::Done);
         }
         Arc::new(ledger)
+    }
+
+    /// What a restore creates from a backup of the present state.
+    pub(super) fn restored(&self) -> Arc<Self> {
+        let restored = Self {
+            memory: Arc::new(MemoryCluster::with_state(self.memory.state())),
+            now_ms: self.now_ms().into(),
+            credits: self.credits.load(Relaxed).into(),
+        };
+        restored.done(Body::BeginAnew(BeginAnew {
+            version: COMMAND_VERSION,
+            reason: "test".into(),
+        }));
+        Arc::new(restored)
     }
 
     pub(super) fn cluster(&self) -> Arc<dyn Cluster> {

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::XMR;
 use super::ledger::Ledger;
 use crate::link::{Call, Link, Order, Response};
-use crate::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
+use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 
 /// Node 2's server, as the node with this ID reaches it.
 pub(super) struct Lender(pub(super) u64, pub(super) WalletServer);
@@ -60,6 +60,12 @@ impl WalletPeers for Fixed {
 
 fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
     let ledger = Ledger::new(pool);
+    reserve(&ledger, payee);
+    ledger
+}
+
+/// Opens a payout of 1 XMR with a fee budget of 0.01 XMR.
+pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
     ledger.credit(payee, 2 * XMR);
     ledger.done(Body::ReservePayout(ReservePayout {
         payout_id: 1,
@@ -73,7 +79,6 @@ fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
         inputs: vec![vec![1; 32]],
         ..ReservePayout::default()
     }));
-    ledger
 }
 
 #[tokio::test]
@@ -86,7 +91,7 @@ async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
         let result = link.call::<Value>(Call::Build(order.clone())).await;
         result.unwrap_err().kind == WalletErrorKind::Denied(401)
     };
-    let right = Order::of(&ledger.open()[0]);
+    let right = Order::of(&ledger.open()[0], Priority::Normal);
     assert!(reaches_wallet(1, &right).await);
     assert!(!reaches_wallet(3, &right).await);
     let mut wrong = vec![right.clone(); 5];
@@ -100,6 +105,23 @@ async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
     }
     ledger.pause(true);
     assert!(!reaches_wallet(1, &right).await);
+}
+
+#[tokio::test]
+async fn only_the_leader_may_probe_a_payee_that_is_in_no_payout() {
+    let ledger = with_payout(&address(0), &address(1));
+    let mut order = Order::of(&ledger.open()[0], Priority::Low);
+    order.transfers = vec![(address(2).to_string(), 1)];
+    for (from_node, reaches_wallet) in [(1, true), (3, false)] {
+        let wallet = LocalWallet::new(Wallet::new(Arc::new(Denying), Network::Regtest));
+        let server = WalletServer::new(wallet, ledger.cluster());
+        let link = Link::Peer(2, Arc::new(Lender(from_node, server)));
+        let error = link
+            .call::<()>(Call::Probe(order.clone()))
+            .await
+            .unwrap_err();
+        assert_eq!(error.kind == WalletErrorKind::Denied(401), reaches_wallet);
+    }
 }
 
 #[tokio::test]
@@ -133,6 +155,7 @@ async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
             wallet: None,
             peers: Some(Arc::new(Fixed(response))),
             view_key: Some(view_key.clone()),
+            fee_priority: Priority::Low,
         };
         let wallet = (payouts.into_coin().peer_wallets)().remove(0);
         let result = wallet.build(&ledger.open()[0], 0).await;

@@ -1,11 +1,14 @@
 //! The crate with the real payout service and a ledger in memory.
 
+mod daemon_load;
 mod ledger;
 mod lending;
 mod real;
 mod rules;
 mod settlement;
 mod throughput;
+mod trust;
+mod wallets;
 mod world;
 
 const XMR: u64 = 1_000_000_000_000;

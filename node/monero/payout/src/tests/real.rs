@@ -19,6 +19,7 @@ async fn leaders_that_die_at_each_point_settle_blocks_and_pay_each_kind_of_addre
 -> Result<()> {
     let mut world = World::start().await?;
     world.kills.lock().extend(PayoutPoint::ALL);
+    world.fee_priority = Priority::Normal;
     settle_blocks(&mut world).await?;
     pay_each_kind_of_address(&mut world).await?;
     cancel_a_payout_and_pause_for_an_unknown_spend(&mut world).await?;
@@ -89,11 +90,16 @@ async fn pay_each_kind_of_address(world: &mut World) -> Result<()> {
     world.wait_until_sent().await?;
     let open = world.ledger.open();
     let sizes = Vec::from_iter(open.iter().map(|payout| payout.payees.len()));
-    assert_eq!(sizes, [1, 1, 14, 2]);
+    assert_eq!(sizes, [14, 1, 3]);
+    for payout in &open {
+        assert_eq!(payout.variants.len(), 1);
+        world.check_priority(payout, 0, Priority::Normal).await?;
+    }
 
-    // The first of these blocks has all four.
+    // The first of these blocks has all three.
     world.mine(PAYOUT_STABILITY_BLOCKS + 10).await?;
     world.check_paid_once(18).await?;
+    assert_eq!(world.check_transaction_keys().await?, 2);
     let variants = open.iter().flat_map(|payout| &payout.variants);
     let fees: u64 = variants.map(|variant| variant.fee_atomic).sum();
     let is_sampled = async |world: &World| {
@@ -167,10 +173,18 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     }
     world.kill_wallet_in_next_build().await?;
     world.wait_until_sent().await?;
+    assert_eq!(world.key_image_calls(), 1, "the tip has not changed");
     world.mine(1).await?;
     world.chain.reorganize(1, &other).await?;
     world.wait_until_sent().await?;
     world.mine(11).await?;
+    let is_executed = async |world: &World| {
+        let last = world.service().status().payouts;
+        Ok(last.is_some_and(|it| it.step.to_string().contains("stable")))
+    };
+    world.wait("the leader to see it", is_executed).await?;
+    // One for each tip at which the transaction may have been between the mempool and a block.
+    assert!(world.key_image_calls() <= 4, "{}", world.key_image_calls());
 
     // The first payout's 16 outputs are unlocked now, so this ring has some of them.
     world.ledger.credit(world.payees.address(), XMR);
@@ -182,6 +196,8 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     assert!(before.iter().all(|payout| payout.variants.len() == 1));
 
     world.stop_leader().await;
+    // The budgets do not cover this, which must not prevent the replacement.
+    world.fee_priority = Priority::Elevated;
     world.chain.reorganize(19, &other).await?;
     // Both transactions are back in the daemon's pool, although only the first is still valid.
     let is_pending = async |world: &World| {
@@ -199,6 +215,7 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     let after = world.ledger.open();
     let variants = Vec::from_iter(after.iter().map(|payout| payout.variants.len()));
     assert_eq!(variants, [1, 2]);
+    world.check_priority(&after[1], 1, Priority::Low).await?;
     for variant in &after[1].variants {
         let key_images = raftpool_monero_chain::daemon::spent_key_images(&variant.tx).unwrap();
         assert!(key_images.iter().any(|it| it.0 == before[1].inputs[0]));
@@ -207,5 +224,6 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     world.mine(PAYOUT_STABILITY_BLOCKS).await?;
     assert_eq!(world.ledger.open().len(), 2, "19 blocks are not enough");
     world.mine(1).await?;
-    world.check_paid_once(15).await
+    world.check_paid_once(15).await?;
+    world.check_transaction_keys().await.map(drop)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raftpool_coin::payout::{InputRequest, Selection};
 use raftpool_monero_chain::regtest::{address, integrated_address};
-use raftpool_monero_chain::wallet::Output;
+use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{Hash, KeyImage, Network};
 
 use crate::link::Order;
@@ -61,6 +61,7 @@ fn the_pool_pays_itself_to_force_the_anchor_or_to_split_its_change() {
             transfers: vec![("miner".to_owned(), 100)],
             inputs: outputs[..inputs].iter().map(|it| it.key_image).collect(),
             fee_budget_atomic: 2,
+            priority: Priority::Low,
         };
         own_transfer_atomic(&order, &outputs)
     };

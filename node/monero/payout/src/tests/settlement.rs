@@ -88,6 +88,7 @@ impl Leader {
             cluster: ledger.cluster(),
             wallet: None,
             peers: Some(peer.clone()),
+            fee_priority: crate::Priority::Low,
             view_key: None,
         };
         let parts = PayoutParts {

@@ -189,7 +189,7 @@ impl Wallet for Simulated {
         payout: &'a Payout,
         _: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
-        let (mut state, order) = (self.0.lock(), Order::of(payout));
+        let (mut state, order) = (self.0.lock(), Order::of(payout, crate::Priority::Low));
         let mut change = Vec::from_iter(rules::own_transfer_atomic(&order, &state.outputs));
         let weight = rules::weight_min(order.inputs.len(), order.transfers.len() + change.len());
         let fee_atomic = weight * FEE_PER_WEIGHT;

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
 use parking_lot::Mutex;
-use raftpool_ledger::view::PayoutStatus;
+use raftpool_ledger::view::{Payout, PayoutStatus};
 use raftpool_monero_chain::daemon::TransactionStatus;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::transport::{BoxFuture, Bytes};
 use raftpool_monero_chain::{
-    Address, DaemonSet, Hash, HttpTransport, Network, Transport, TransportError, Wallet,
+    Address, Daemon, DaemonSet, Hash, HttpTransport, Network, Transport, TransportError, Wallet,
 };
 use raftpool_payout::{PayoutConfig, PayoutParts, PayoutPoint, PayoutService, StepHook};
 use tempfile::TempDir;
@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ledger::Ledger;
 use super::lending::Lender;
-use crate::{LocalWallet, MoneroPayouts, WalletPeers, WalletServer};
+use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -55,6 +55,28 @@ impl Transport for Trap {
     }
 }
 
+/// The transport to the daemon, which counts the queries for key images.
+struct Counter {
+    inner: HttpTransport,
+    key_image_calls: AtomicU64,
+}
+
+impl Transport for Counter {
+    fn name(&self) -> &str {
+        self.inner.name()
+    }
+
+    fn post<'a>(
+        &'a self,
+        path: &'a str,
+        body: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        let is_counted = path == "/is_key_image_spent";
+        self.key_image_calls.fetch_add(is_counted.into(), SeqCst);
+        self.inner.post(path, body)
+    }
+}
+
 pub(super) struct World {
     service: Option<PayoutService>,
     pub(super) chain: RegtestDaemon,
@@ -63,6 +85,9 @@ pub(super) struct World {
     pub(super) ledger: Arc<Ledger>,
     /// The next leader to meet one of these points dies there, and removes it.
     pub(super) kills: Arc<Mutex<BTreeSet<PayoutPoint>>>,
+    /// The next leader's.
+    pub(super) fee_priority: Priority,
+    counter: Arc<Counter>,
     daemons: DaemonSet,
     wallet: LocalWallet,
     trap: Arc<Trap>,
@@ -82,7 +107,11 @@ impl World {
             RegtestWallet::start(&payees, &chain),
             chain.generate(1, &other),
         )?;
-        let daemons = DaemonSet::new(Network::Regtest, vec![chain.client().clone()]);
+        let counter = Arc::new(Counter {
+            inner: HttpTransport::new(&chain.url(), Some(chain.login().clone()), PATIENCE)?,
+            key_image_calls: AtomicU64::new(0),
+        });
+        let daemons = DaemonSet::new(Network::Regtest, vec![Daemon::new(counter.clone())]);
         daemons.poll().await;
         let trap = Arc::new(Trap {
             inner: HttpTransport::new(&pool.url(), Some(pool.login().clone()), PATIENCE)?,
@@ -96,12 +125,19 @@ impl World {
             pool,
             payees,
             kills: Arc::default(),
+            fee_priority: Priority::Low,
+            counter,
             daemons,
             wallet: LocalWallet::new(Wallet::new(trap.clone(), Network::Regtest)),
             trap,
             started,
             _directory: directory,
         })
+    }
+
+    /// How often the leaders have called `/is_key_image_spent`.
+    pub(super) fn key_image_calls(&self) -> u64 {
+        self.counter.key_image_calls.load(SeqCst)
     }
 
     fn note(&self, text: &str) {
@@ -149,6 +185,7 @@ impl World {
             wallet: (!borrows).then(|| self.wallet.clone()),
             peers: borrows.then_some(lender),
             view_key: None,
+            fee_priority: self.fee_priority,
         };
         let kills = self.kills.clone();
         let hook: StepHook = Arc::new(move |point| {
@@ -282,6 +319,45 @@ impl World {
         let wallet = self.wallet.execute(crate::link::Call::Spends(0)).await?;
         assert_eq!(wallet.as_array().map(Vec::len), Some(confirmed.count()));
         assert!(!self.has_frozen_outputs().await?);
+        Ok(())
+    }
+
+    /// The real wallet accepts the stored key of each executed variant for each payee, and no other
+    /// variant's. Returns the number of transactions with additional keys.
+    pub(super) async fn check_transaction_keys(&self) -> Result<usize> {
+        let mut with_additional_keys = 0;
+        for payout in self.ledger.view(|view| view.payouts(None, 99)) {
+            let PayoutStatus::Confirmed { tx_hash, .. } = payout.status else {
+                continue;
+            };
+            for variant in &payout.variants {
+                let (is_executed, key) = (variant.tx_hash == tx_hash, &variant.coin_data);
+                with_additional_keys += usize::from(is_executed && key.len() > 32);
+                let key = hex::encode(key);
+                for payee in &payout.payees {
+                    let check = self
+                        .payees
+                        .check_tx_key(Hash(tx_hash), &key, &payee.address);
+                    let expected = payee.transfer_atomic * u64::from(is_executed);
+                    assert_eq!(check.await?, expected, "{}", payee.address);
+                }
+            }
+        }
+        Ok(with_additional_keys)
+    }
+
+    /// Asserts the priority that a variant's fee corresponds to. The rates differ by a factor of four.
+    pub(super) async fn check_priority(
+        &self,
+        payout: &Payout,
+        variant: usize,
+        priority: Priority,
+    ) -> Result<()> {
+        let rates = self.chain.client().fee_estimate().await?.by_priority_atomic;
+        let weight = crate::rules::weight_min(payout.inputs.len(), payout.payees.len());
+        let least = rates[priority as usize - 1] * weight;
+        let fee = payout.variants[variant].fee_atomic;
+        assert!((least * 9 / 10..2 * least).contains(&fee), "{fee}, {least}");
         Ok(())
     }
 }

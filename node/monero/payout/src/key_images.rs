@@ -1,0 +1,118 @@
+//! Whether outputs are spent, queried once per block.
+//!
+//! For each `/is_key_image_spent` call, a daemon converts its whole mempool while it holds the chain's lock.
+//!
+//! A block's ID commits to every earlier block, so it determines which key images are spent in the chain.
+//! A response is reused only while the same daemon reports the tip ID that it had before and after the
+//! call. `SpentInChain` is therefore what a new call would return; only `SpentInPool` can be outdated.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::view::LedgerView;
+use raftpool_monero_chain::TransportError;
+use raftpool_monero_chain::daemon::KeyImageStatus;
+use raftpool_monero_chain::{ChainError, Daemon, DaemonSet, Failure, Hash, KeyImage};
+use tokio::sync::Mutex;
+
+type Statuses = BTreeMap<KeyImage, KeyImageStatus>;
+
+/// The latest response of each daemon.
+#[derive(Default)]
+pub(crate) struct KeyImageCache(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// By the daemon's name, with the tip. A failure counts too, so that a slow daemon gets a pause.
+    responses: HashMap<String, (Hash, Result<Statuses, ChainError>)>,
+    /// The key images that the last call found unspent in the chain. The next call includes them.
+    unspent: BTreeSet<KeyImage>,
+}
+
+impl KeyImageCache {
+    /// The status of each key image, in the order of `wanted`.
+    pub(crate) async fn statuses(
+        &self,
+        daemons: &DaemonSet,
+        cluster: &dyn Cluster,
+        wanted: &[KeyImage],
+    ) -> Result<Vec<KeyImageStatus>, ChainError> {
+        if wanted.is_empty() {
+            return Ok(Vec::new());
+        }
+        let query = |daemon: Daemon| async move {
+            let mut state = self.0.lock().await;
+            state.statuses(&daemon, cluster, wanted).await
+        };
+        daemons.query(query).await
+    }
+}
+
+impl State {
+    async fn statuses(
+        &mut self,
+        daemon: &Daemon,
+        cluster: &dyn Cluster,
+        wanted: &[KeyImage],
+    ) -> Result<Vec<KeyImageStatus>, ChainError> {
+        let (name, tip) = (daemon.name(), daemon.info().await?.tip_hash);
+        if let Some((_, response)) = self.responses.get(name).filter(|(at, _)| *at == tip) {
+            let known = response.as_ref().map_err(Clone::clone)?;
+            let found = wanted.iter().map(|it| known.get(it).copied());
+            if let Some(statuses) = found.collect() {
+                return Ok(statuses);
+            }
+        }
+        let mut others = &self.unspent | &anchors(cluster);
+        for key_image in wanted {
+            others.remove(key_image);
+        }
+        let batch = Vec::from_iter(wanted.iter().copied().chain(others));
+        // This stays if the caller stops waiting.
+        let unfinished = (tip, Err(no_response(daemon)));
+        self.responses.insert(name.to_owned(), unfinished);
+        let result = daemon.is_key_image_spent(&batch).await;
+        self.responses.remove(name);
+        let mut statuses = result.inspect_err(|error| {
+            if error.may_have_executed() {
+                self.responses
+                    .insert(name.to_owned(), (tip, Err(error.clone())));
+            }
+        })?;
+        let all: Statuses = batch.into_iter().zip(statuses.iter().copied()).collect();
+        let unspent = all
+            .iter()
+            .filter(|(_, status)| **status != KeyImageStatus::SpentInChain);
+        self.unspent = unspent.map(|(key_image, _)| *key_image).collect();
+        if daemon.info().await?.tip_hash == tip {
+            self.responses.insert(name.to_owned(), (tip, Ok(all)));
+        }
+        statuses.truncate(wanted.len());
+        Ok(statuses)
+    }
+}
+
+/// The anchors of open and abandoned payouts. They only save calls, so an unreadable ledger has none.
+fn anchors(cluster: &dyn Cluster) -> BTreeSet<KeyImage> {
+    let payouts = read(cluster, |state| {
+        let view = LedgerView::new(state);
+        let mut payouts = view.open_payouts()?;
+        for id in view.abandoned_payout_ids()? {
+            payouts.extend(view.stored_payout(id)?);
+        }
+        Ok(payouts)
+    });
+    let payouts = payouts.unwrap_or_default();
+    let anchors = payouts.iter().filter_map(|payout| payout.inputs.first());
+    anchors.copied().map(KeyImage).collect()
+}
+
+fn no_response(daemon: &Daemon) -> ChainError {
+    let problem = "no response in time; the call is repeated after the next block".to_owned();
+    ChainError {
+        endpoint: format!("{daemon:?}"),
+        method: "/is_key_image_spent",
+        failure: Failure::Transport(TransportError::OutcomeUnknown(problem)),
+    }
+}

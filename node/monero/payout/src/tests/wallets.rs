@@ -1,0 +1,128 @@
+//! The fee priority with current and released peers, and the error of a wallet that cannot refresh.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use raftpool_ledger::WALLET_VERSION;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_monero_chain::regtest::address;
+use raftpool_monero_chain::transport::Bytes;
+use raftpool_monero_chain::{
+    Address, Daemon, DaemonSet, Hash, Network, Transport, TransportError, ViewKey, Wallet,
+};
+use serde_json::{Value, json};
+
+use super::ledger::Ledger;
+use super::lending::reserve;
+use crate::link::{Call, Order};
+use crate::rules::weight_min;
+use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers};
+
+/// A server with one response to everything.
+struct Fixed(Value);
+
+impl Transport for Fixed {
+    fn name(&self) -> &str {
+        "fixed"
+    }
+
+    fn post<'a>(&'a self, _: &'a str, _: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        Box::pin(async { Ok(self.0.to_string().into()) })
+    }
+}
+
+/// A peer that keeps its latest request and fails.
+#[derive(Default)]
+struct Recording(Mutex<Value>);
+
+impl WalletPeers for Recording {
+    fn other_members(&self) -> Vec<u64> {
+        vec![2]
+    }
+
+    fn ask(&self, _: u64, request: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        *self.0.lock() = serde_json::from_slice(&request).unwrap();
+        Box::pin(async { Err("recorded".to_owned()) })
+    }
+}
+
+const RATES: [u64; 4] = [1_200_000, 4_700_000, 19_000_000, 240_000_000];
+
+async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPayouts) {
+    let data = include_str!("../../../chain/testdata/payments.json");
+    let data: Value = serde_json::from_str(data).unwrap();
+    let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
+    let ledger = Ledger::with_version(&pool, version);
+    let daemon = Fixed(json!({"result": {
+        "status": "OK", "nettype": "fakechain", "height": 100, "synchronized": true,
+        "top_block_hash": Hash([1; 32]), "wide_difficulty": "0x1",
+        "incoming_connections_count": 0, "outgoing_connections_count": 0,
+        "fee": RATES[0], "fees": RATES, "quantization_mask": 10_000,
+    }}));
+    let daemons = DaemonSet::new(Network::Regtest, vec![Daemon::new(Arc::new(daemon))]);
+    daemons.poll().await;
+    let payouts = MoneroPayouts {
+        daemons,
+        has_own_daemon: true,
+        other_nodes: Arc::new(Vec::new),
+        network: Network::Regtest,
+        view_key: ViewKey::parse(data["view_key"].as_str().unwrap(), &pool).ok(),
+        pool_address: pool,
+        cluster: ledger.cluster(),
+        wallet: None,
+        peers: None,
+        fee_priority,
+    };
+    (ledger, payouts)
+}
+
+#[tokio::test]
+async fn a_peer_builds_at_the_estimated_priority_or_at_the_highest_within_the_budget() {
+    use Priority::{Elevated, Low, Normal};
+    // The budget of 0.01 XMR covers a normal fee, but no elevated one.
+    for (version, configured, estimated, built) in [
+        (WALLET_VERSION, Low, Low, Low),
+        (WALLET_VERSION, Normal, Normal, Normal),
+        (WALLET_VERSION, Elevated, Elevated, Normal),
+        (WALLET_VERSION - 1, Normal, Low, Low),
+    ] {
+        let (ledger, mut payouts) = payouts(version, configured).await;
+        reserve(&ledger, &address(1));
+        let peer = Arc::new(Recording::default());
+        payouts.peers = Some(peer.clone());
+        let wallet = (payouts.into_coin().peer_wallets)().remove(0);
+        let transfers = [(address(1).to_string(), 1)];
+        let estimate = wallet.estimate_fee_atomic(&transfers, &[]).await;
+        let expected = RATES[estimated as usize - 1] * weight_min(1, 1);
+        assert_eq!(estimate, Ok(expected), "{version} {configured:?}");
+        assert!(wallet.build(&ledger.open()[0], 0).await.is_err());
+        assert_eq!(peer.0.lock()["Build"]["priority"], json!(built));
+    }
+}
+
+#[test]
+fn an_order_of_a_released_leader_has_the_lowest_priority() {
+    let order = json!({"payout_id": 1, "transfers": [], "inputs": [], "fee_budget_atomic": 5});
+    let call = serde_json::from_value(json!({"Build": order})).unwrap();
+    assert!(matches!(
+        call,
+        Call::Build(Order {
+            priority: Priority::Low,
+            ..
+        })
+    ));
+}
+
+#[tokio::test]
+async fn a_wallet_that_cannot_refresh_is_offline_with_its_own_error() {
+    let message = "Unexpected hard fork version v16 at height 1";
+    let wallet = Fixed(json!({"error": {"code": -1, "message": message}}));
+    let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
+    let (_, mut payouts) = payouts(WALLET_VERSION, Priority::Low).await;
+    payouts.wallet = Some(LocalWallet::new(wallet));
+    let wallet = payouts.into_coin().wallet.unwrap();
+    assert_eq!(wallet.is_online().await, Ok(false));
+    let error = wallet.reconnect().await.unwrap_err();
+    assert!(error.message.contains(message), "{error}");
+}
