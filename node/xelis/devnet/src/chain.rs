@@ -16,6 +16,7 @@ mod order;
 mod pending;
 mod saved;
 mod template;
+mod unannounced;
 
 #[cfg(test)]
 mod tests;
@@ -37,6 +38,7 @@ pub use manipulate::{ManipulationError, Production};
 pub use mempool::Mempool;
 pub use pending::TransactionRefusal;
 pub use saved::{SavedChain, SavedError};
+pub use unannounced::Unannounced;
 
 use crate::{
     config::{Clock, DevnetConfig, DifficultyRule},

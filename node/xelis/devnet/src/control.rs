@@ -155,15 +155,17 @@ impl Control {
         count: u64,
         miner: Option<&str>,
     ) -> Result<Vec<Hash>, ControlError> {
-        self.produce(count, miner, false, 0)
+        self.produce(count, miner, false, 0, None)
     }
 
+    /// With `daemon`, the blocks have that daemon's tips and transactions.
     fn produce(
         &self,
         count: u64,
         miner: Option<&str>,
         is_empty: bool,
         ahead_ms: u64,
+        daemon: Option<usize>,
     ) -> Result<Vec<Hash>, ControlError> {
         let production = Production {
             count,
@@ -171,7 +173,11 @@ impl Control {
             with_transactions: !is_empty,
             ahead_ms,
         };
-        Ok(self.chain(|chain| chain.produce(production))?)
+        let produce = |chain: &mut Chain| chain.produce(production);
+        Ok(match daemon {
+            Some(index) => self.daemon(index)?.service.with_chain(produce)?,
+            None => self.chain(produce)?,
+        })
     }
 
     /// Produces a block beside the best one; the next block merges it.
@@ -221,24 +227,29 @@ impl Control {
             service.cut_off(View::new(own, Arc::clone(&self.network.changed)));
         }
         if service.is_running() {
-            self.stop_daemon(daemon).await?;
+            self.disconnect_clients(self.daemon(daemon)?).await;
             self.start_daemon(daemon).await?;
         }
         Ok(())
     }
 
-    /// Stops a daemon: its port refuses connections.
+    /// Stops a daemon: its port refuses connections, and it loses the transactions that no peer has.
     ///
     /// # Errors
     /// When there is no such daemon.
     pub async fn stop_daemon(&self, daemon: usize) -> Result<(), ControlError> {
         let daemon = self.daemon(daemon)?;
+        self.disconnect_clients(daemon).await;
+        daemon.service.lose_mempool();
+        Ok(())
+    }
+
+    async fn disconnect_clients(&self, daemon: &Hosted<Daemon>) {
         daemon.service.set_running(false);
         for wallet in &self.network.wallets {
             wallet.service.check_connection(false);
         }
         daemon.stop().await;
-        Ok(())
     }
 
     /// Starts a stopped daemon on its old port.
@@ -283,8 +294,11 @@ impl Control {
         Ok(())
     }
 
-    /// Forgets every waiting transaction; how many there were.
+    /// Lets every pending transaction expire on the whole network; returns how many it had.
     pub fn drop_mempool(&self) -> usize {
+        for daemon in &self.network.daemons {
+            daemon.service.drop_unannounced();
+        }
         self.chain(Chain::drop_mempool)
     }
 

@@ -25,7 +25,7 @@ use serde_json::Value;
 pub(crate) use server::router;
 
 use crate::{
-    chain::{Chain, Proof},
+    chain::{Chain, Proof, Unannounced},
     config::DevnetConfig,
     rpc::{Interface, Params, RpcError, Service},
     view::View,
@@ -42,6 +42,8 @@ pub(crate) struct Daemon {
     shared: Arc<View>,
     /// The chain this one has: the shared one, or its own while it is cut off.
     current: Mutex<Arc<View>>,
+    /// Never locked before the chain.
+    unannounced: Mutex<Unannounced>,
     is_running: AtomicBool,
     jobs: Mutex<VecDeque<(Hash, BlockHeader)>>,
     hasher: Arc<Mutex<Hasher>>,
@@ -56,6 +58,7 @@ impl Daemon {
             getwork_rate_limit_ms: config.getwork_rate_limit_ms,
             current: Mutex::new(Arc::clone(&shared)),
             shared,
+            unannounced: Mutex::default(),
             is_running: AtomicBool::new(false),
             jobs: Mutex::new(VecDeque::new()),
             hasher: Arc::new(Mutex::new(Hasher::new())),
@@ -99,11 +102,30 @@ impl Daemon {
             return;
         }
         let (headers, transactions) = own.with(|chain| chain.contents());
-        self.shared.with(|chain| chain.adopt(headers, transactions));
+        let executed = own.with(|chain| chain.executed());
+        self.shared.with(|chain| {
+            chain.adopt(headers, transactions);
+            chain.keep_undone(executed, &mut self.unannounced.lock());
+        });
     }
 
-    fn with_chain<T>(&self, action: impl FnOnce(&mut Chain) -> T) -> T {
-        self.view().with(action)
+    /// Forgets the transactions that no peer has.
+    pub(crate) fn drop_unannounced(&self) {
+        *self.unannounced.lock() = Unannounced::default();
+    }
+
+    /// A mempool does not outlive its process, but a daemon fetches back whatever its peers have.
+    pub(crate) fn lose_mempool(&self) {
+        self.drop_unannounced();
+        if !self.is_synced() {
+            self.view().with(Chain::drop_mempool);
+        }
+    }
+
+    /// Runs an action on this daemon's chain and mempool.
+    pub(crate) fn with_chain<T>(&self, action: impl FnOnce(&mut Chain) -> T) -> T {
+        let view = self.view();
+        view.with(|chain| chain.with_unannounced(&mut self.unannounced.lock(), action))
     }
 
     /// Checks the work of a block off the network threads and hands it to the chain.

@@ -7,5 +7,7 @@ mod clients;
 mod common;
 mod conditions;
 mod live;
+mod mempools;
 mod network;
 mod replay;
+mod stale_wallet;

@@ -89,9 +89,7 @@ impl Chain {
     }
 
     fn return_to_mempool(&mut self, transaction: Arc<Transaction>) {
-        let draft = &transaction.draft;
-        let rival = self.mempool.with_nonce(&draft.source, draft.nonce);
-        if rival.is_none() && draft.nonce >= self.accounts.next_nonce(&draft.source) {
+        if self.has_free_nonce(&transaction) {
             self.mempool.add(transaction, self.now_ms() / 1_000);
         }
     }

@@ -120,7 +120,7 @@ impl Chain {
         self.tell_new_template();
     }
 
-    /// Forgets every waiting transaction, as a restart of the daemon does.
+    /// Forgets every waiting transaction, as every daemon does when it expires.
     pub fn drop_mempool(&mut self) -> usize {
         let count = self.mempool.len();
         for waiting in self.mempool.iter() {

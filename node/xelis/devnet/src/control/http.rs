@@ -2,7 +2,7 @@
 //!
 //! | call | parameters |
 //! |---|---|
-//! | `produce_blocks` | `count`, `miner` (address), `empty`, `ahead_ms` of its clock |
+//! | `produce_blocks` | `count`, `miner` (address), `empty`, `ahead_ms` of its clock, `daemon` (from 0) to mine through |
 //! | `side_block` | `miner`: a block beside the best one |
 //! | `rewind` | `count`, `return_to_mempool` |
 //! | `orphan` | `hash` |
@@ -57,6 +57,8 @@ struct Produce {
     count: u64,
     #[serde(default)]
     miner: Option<String>,
+    #[serde(default)]
+    daemon: Option<usize>,
     #[serde(default)]
     empty: bool,
     #[serde(default)]
@@ -201,7 +203,8 @@ async fn carry_out(control: &Control, call: &str, body: &[u8]) -> Result<Value, 
         "produce_blocks" => {
             let params: Produce = read(body)?;
             let miner = params.miner.as_deref();
-            let hashes = control.produce(params.count, miner, params.empty, params.ahead_ms)?;
+            let (count, daemon) = (params.count, params.daemon);
+            let hashes = control.produce(count, miner, params.empty, params.ahead_ms, daemon)?;
             Ok(json!({ "hashes": hashes }))
         }
         "side_block" => {

@@ -1,0 +1,63 @@
+//! Transactions that only one daemon has in its mempool.
+//!
+//! The official daemon returns a transaction that a reorganization has undone to its own mempool, and
+//! does not announce it. If no peer ever had it, only that daemon's templates carry it.
+
+use std::sync::Arc;
+
+use super::{Chain, mempool::Waiting};
+use crate::transaction::Transaction;
+
+/// The part of one daemon's mempool that the network does not have.
+#[derive(Debug, Default)]
+pub struct Unannounced(Vec<Waiting>);
+
+impl Chain {
+    /// Every executed transaction.
+    #[must_use]
+    pub fn executed(&self) -> Vec<Arc<Transaction>> {
+        let hashes = self.executed_in.keys();
+        let known = hashes.filter_map(|hash| self.transactions.get(hash));
+        known.cloned().collect()
+    }
+
+    /// Keeps the transactions that a daemon had executed on its own branch, and this chain has not.
+    pub fn keep_undone(&self, executed: Vec<Arc<Transaction>>, unannounced: &mut Unannounced) {
+        let first_seen_s = self.now_ms() / 1_000;
+        let returned = executed
+            .into_iter()
+            .filter(|transaction| self.rules.returns_to_mempool && self.has_free_nonce(transaction))
+            .map(|transaction| Waiting {
+                transaction,
+                first_seen_s,
+            });
+        unannounced.0.extend(returned);
+    }
+
+    /// Runs an action on the chain as the daemon that holds `unannounced` sees it.
+    pub fn with_unannounced<T>(
+        &mut self,
+        unannounced: &mut Unannounced,
+        action: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let own = &mut unannounced.0;
+        own.retain(|waiting| self.has_free_nonce(&waiting.transaction));
+        for waiting in own.iter() {
+            let transaction = Arc::clone(&waiting.transaction);
+            self.mempool.add(transaction, waiting.first_seen_s);
+        }
+        let result = action(self);
+        own.retain(|waiting| self.mempool.remove(&waiting.transaction.hash).is_some());
+        result
+    }
+
+    /// Whether its nonce is neither used nor claimed by a transaction that the network has.
+    pub(super) fn has_free_nonce(&self, transaction: &Transaction) -> bool {
+        let draft = &transaction.draft;
+        draft.nonce >= self.accounts.next_nonce(&draft.source)
+            && self
+                .mempool
+                .with_nonce(&draft.source, draft.nonce)
+                .is_none()
+    }
+}

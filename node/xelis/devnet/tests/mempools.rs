@@ -1,0 +1,79 @@
+//! Which daemon has a pending transaction after a reorganization or a restart.
+
+use raftpool_devnet::Devnet;
+use serde_json::{Value, json};
+
+use crate::common::*;
+
+/// The number of pending transactions of each of the two daemons.
+async fn pending(devnet: &Devnet) -> [Value; 2] {
+    let urls = devnet.daemon_urls();
+    let count = async |index: usize| get(&urls[index], "get_info").await["mempool_size"].clone();
+    [count(0).await, count(1).await]
+}
+
+async fn restart(devnet: &Devnet, daemon: usize) {
+    devnet.control().stop_daemon(daemon).await.unwrap();
+    devnet.control().start_daemon(daemon).await.unwrap();
+}
+
+fn executed(devnet: &Devnet) -> usize {
+    devnet.control().state().executed.len()
+}
+
+/// Daemon 0 has executed a transaction while it was cut off, and the network has overtaken its branch.
+async fn undone() -> (Devnet, Value) {
+    let devnet = start_with_two_daemons().await;
+    fund(&devnet, 30);
+    let built = build(&devnet, 0).await;
+    devnet.control().set_synced(0, false).await.unwrap();
+    submit(&devnet, &built).await;
+    control(&devnet, "produce_blocks", json!({"daemon": 0})).await;
+    devnet.control().produce_blocks(20, None).unwrap();
+    devnet.control().set_synced(0, true).await.unwrap();
+    devnet.control().produce_blocks(5, None).unwrap();
+    assert_eq!(pending(&devnet).await, [1, 0]);
+    assert_eq!(executed(&devnet), 0);
+    (devnet, json!({"data": built["tx_as_hex"]}))
+}
+
+#[tokio::test]
+async fn an_undone_transaction_is_announced_only_by_a_daemon_that_receives_it() {
+    let (devnet, data) = undone().await;
+    let urls = devnet.daemon_urls();
+    let rejected = refusal(&urls[0], "submit_transaction", data.clone()).await;
+    assert_eq!(rejected, "TX_ALREADY_IN_MEMPOOL");
+    assert_eq!(pending(&devnet).await, [1, 0]);
+    ask(&urls[1], "submit_transaction", data).await;
+    assert_eq!(pending(&devnet).await, [1, 1]);
+    devnet.control().produce_blocks(1, None).unwrap();
+    assert_eq!(executed(&devnet), 1);
+    assert_eq!(pending(&devnet).await, [0, 0]);
+}
+
+#[tokio::test]
+async fn an_undone_transaction_is_in_the_next_block_of_its_own_daemon() {
+    let (devnet, _) = undone().await;
+    for (daemon, expected) in [(1, 0), (0, 1)] {
+        control(&devnet, "produce_blocks", json!({"daemon": daemon})).await;
+        assert_eq!(executed(&devnet), expected);
+    }
+    assert_eq!(pending(&devnet).await, [0, 0]);
+}
+
+#[tokio::test]
+async fn a_restarted_daemon_has_only_the_transactions_of_its_peers() {
+    let (devnet, data) = undone().await;
+    restart(&devnet, 0).await;
+    assert_eq!(pending(&devnet).await, [0, 0]);
+
+    ask(&devnet.daemon_url(), "submit_transaction", data).await;
+    restart(&devnet, 0).await;
+    restart(&devnet, 1).await;
+    assert_eq!(pending(&devnet).await, [1, 1]);
+
+    devnet.control().set_synced(0, false).await.unwrap();
+    assert_eq!(pending(&devnet).await, [1, 1]);
+    restart(&devnet, 0).await;
+    assert_eq!(pending(&devnet).await, [0, 1]);
+}
