@@ -172,6 +172,36 @@ async fn a_rising_base_fee_is_met_by_the_margin_or_by_a_dearer_variant() -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_payout_that_its_daemon_does_not_announce_is_paid_after_a_restart() -> Result<()> {
+    let pool = start(hashing_options()).await?;
+    find_block(&pool).await?;
+    hold_next_payout((&pool).into()).await?;
+    // Only the pool's daemon executes the payout, on a branch that the network overtakes.
+    for (action, body) in [
+        ("stall_execution", json!({"on": false})),
+        ("sync", json!({"on": false})),
+        ("drop_mempool", json!({})),
+        ("produce_blocks", json!({"daemon": 0})),
+        ("produce_blocks", json!({"count": 20})),
+        ("sync", json!({"on": true})),
+    ] {
+        pool.control(action, body).await?;
+    }
+    wait::until("the alarm advises a restart", 2 * DEADLINE, || async {
+        pool.control("produce_blocks", json!({"count": 1})).await?;
+        let alarms = pool.api("/api/v1/pool").await?["node"]["payout_alarms"].to_string();
+        holds(&alarms, "restart the daemon").map(Some)
+    })
+    .await?;
+    ensure!(pool.network_state().await?["executed"] == json!([]));
+    for is_running in [false, true] {
+        pool.control("daemon", json!({"on": is_running})).await?;
+    }
+    ensure!(check_paid_exactly(&pool).await? == 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_spend_by_hand_is_recorded_whether_or_not_it_takes_the_nonce_of_a_payout() -> Result<()> {
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;

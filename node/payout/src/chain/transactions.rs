@@ -11,6 +11,30 @@ use crate::obstacle::{Obstacle, with_causes};
 /// Most daemons that are asked before a payout is final.
 const OPINIONS_MAX: usize = 4;
 
+/// Which of a payout's variants the daemons hold in their mempools.
+pub(crate) struct Mempools {
+    /// Whether any daemon has each variant.
+    pub(crate) pending: Vec<bool>,
+    /// Whether some daemon has none of them.
+    pub(crate) has_gap: bool,
+}
+
+impl Mempools {
+    /// No daemon has a variant of this payout.
+    pub(crate) fn empty(payout: &Payout) -> Self {
+        Self {
+            pending: vec![false; payout.variants.len()],
+            has_gap: false,
+        }
+    }
+
+    /// The newest pending variant, if some daemon has none.
+    pub(crate) fn missing_variant(&self) -> Option<usize> {
+        let newest = self.pending.iter().rposition(|is_pending| *is_pending);
+        newest.filter(|_| self.has_gap)
+    }
+}
+
 impl Chain {
     /// Where a transaction was executed, stable or not.
     pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, Obstacle> {
@@ -31,19 +55,20 @@ impl Chain {
         Ok(executions)
     }
 
-    /// Whether each variant waits in a mempool.
-    pub(crate) async fn pending(&self, payout: &Payout) -> Result<Vec<bool>, Obstacle> {
-        let daemons = self.single_daemons();
-        let mut pending = Vec::with_capacity(payout.variants.len());
-        for variant in &payout.variants {
-            let mut is_pending = false;
-            for daemon in &daemons {
-                let answer = daemon.is_pending(variant.tx_hash).await;
-                is_pending |= answer.map_err(Obstacle::daemon("mempool"))?;
+    /// Queries each daemon's mempool for each variant.
+    pub(crate) async fn mempools(&self, payout: &Payout) -> Result<Mempools, Obstacle> {
+        let mut mempools = Mempools::empty(payout);
+        for daemon in self.single_daemons() {
+            let mut has_any = false;
+            for (variant, is_pending) in payout.variants.iter().zip(&mut mempools.pending) {
+                let response = daemon.is_pending(variant.tx_hash).await;
+                let has_variant = response.map_err(Obstacle::daemon("mempool"))?;
+                *is_pending |= has_variant;
+                has_any |= has_variant;
             }
-            pending.push(is_pending);
+            mempools.has_gap |= !has_any;
         }
-        Ok(pending)
+        Ok(mempools)
     }
 
     /// Hands a signed transaction to all daemons; what they say is also told in words.

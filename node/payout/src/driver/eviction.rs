@@ -58,7 +58,7 @@ impl PayoutDriver {
             );
             self.lane.pending = Some(seen_now(problem));
             // Also after a failure, because other daemons may have evicted it.
-            return self.send(payout, variant).await;
+            return Ok(self.send(payout, variant).await);
         }
         let problem = pending.problem.clone();
         self.lane.pending = Some(pending);

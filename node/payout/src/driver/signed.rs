@@ -8,6 +8,7 @@ use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::slots::{Nonces, TakenSlot};
+use crate::chain::transactions::Mempools;
 use crate::context::Proposal;
 use crate::decision::{Bounds, Decision, Execution, Facts, decide};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -20,6 +21,8 @@ struct Look {
     nonces: Nonces,
     /// Position of the newest block as of the end of asking.
     topoheight: u64,
+    /// A pending variant to send to the daemons that have none.
+    missing_variant: Option<usize>,
 }
 
 impl PayoutDriver {
@@ -75,8 +78,7 @@ impl PayoutDriver {
             }
             Decision::AwaitExecution { variant } => {
                 self.clear_obstructions();
-                self.await_execution(snapshot, payout, variant, look.topoheight)
-                    .await
+                self.follow_pending(snapshot, payout, variant, look).await
             }
             Decision::Send { variant, exhausted } => {
                 self.check_not_paused(snapshot)?;
@@ -88,7 +90,7 @@ impl PayoutDriver {
                 {
                     return Ok(signed);
                 }
-                self.send(payout, variant).await
+                Ok(self.send(payout, variant).await)
             }
             Decision::AwaitResend { variant, exhausted } => {
                 self.note_exhausted(payout, exhausted);
@@ -119,6 +121,31 @@ impl PayoutDriver {
         }
     }
 
+    /// Waits for a pending transaction, and sends it again while some daemon lacks it.
+    ///
+    /// A daemon does not announce a transaction that a reorganization returned to its mempool. One
+    /// that receives it from the pool does; those that have it already ignore it.
+    async fn follow_pending(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        payout: &Payout,
+        variant: usize,
+        look: &Look,
+    ) -> Result<PayoutStep, Obstacle> {
+        let waiting = self.await_execution(snapshot, payout, variant, look.topoheight);
+        let outcome = waiting.await;
+        let sent = self.lane.sent.of(payout, self.ctx.config.resend_interval);
+        // An underpriced transaction has to expire everywhere before it can be replaced.
+        if let Err(Obstacle::Pending(_) | Obstacle::NotEvicted { .. }) = outcome
+            && let Some(missing) = look.missing_variant
+            && sent[missing].is_due
+            && snapshot.paused.is_none()
+        {
+            self.send(payout, missing).await;
+        }
+        outcome
+    }
+
     /// Seen often enough, and unknown to every daemon: the payout can be abandoned.
     fn note_used_by_another(&mut self, slot: u64) {
         let seen = self.lane.taken.count(&slot);
@@ -132,22 +159,24 @@ impl PayoutDriver {
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let nonces = chain.slot_of(payout, &before).await?;
         let executions = chain.executions(payout).await?;
-        let pending = match executions.iter().any(Option::is_some) {
-            true => vec![false; executions.len()],
-            false => chain.pending(payout).await?,
+        let mempools = match executions.iter().any(Option::is_some) {
+            true => Mempools::empty(payout),
+            false => chain.mempools(payout).await?,
         };
+        let missing_variant = mempools.missing_variant();
         // If the list of daemons failed over in between, the less advanced one has the say.
         let after = self.ctx.synced_tip(&self.alarms).await?;
         let facts = Facts {
             slot: nonces.state_of(payout.nonce),
             stable_topoheight: before.stable_topoheight.min(after.stable_topoheight),
             executions,
-            pending,
+            pending: mempools.pending,
         };
         Ok(Look {
             facts,
             nonces,
             topoheight: after.topoheight,
+            missing_variant,
         })
     }
 
@@ -183,11 +212,7 @@ impl PayoutDriver {
     }
 
     /// The row's bytes, as they were committed, to all daemons.
-    pub(super) async fn send(
-        &mut self,
-        payout: &Payout,
-        variant: usize,
-    ) -> Result<PayoutStep, Obstacle> {
+    pub(super) async fn send(&mut self, payout: &Payout, variant: usize) -> PayoutStep {
         let stored = &payout.variants[variant];
         self.ctx.at(PayoutPoint::BeforeSend);
         let (answer, text) = self.ctx.chain.submit(&stored.tx).await;
@@ -207,11 +232,11 @@ impl PayoutDriver {
             answer = text,
             "payout step"
         );
-        Ok(PayoutStep::Sent {
+        PayoutStep::Sent {
             payout_id: payout.id,
             tx_hash,
             answer: text,
-        })
+        }
     }
 
     pub(super) async fn confirm(

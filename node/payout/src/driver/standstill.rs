@@ -6,6 +6,7 @@
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
+use raftpool_coin::payout::Slots;
 use tokio::time::Instant;
 
 use super::PayoutDriver;
@@ -109,21 +110,33 @@ impl PayoutDriver {
         // Numbers in it change with every look, and each new text is an error in the log.
         let told = standstill.told.replace(discriminant(obstacle));
         if told != standstill.told {
+            let detail = explain(obstacle, self.ctx.chain.coin.slots());
             self.alarms
-                .raise(AlarmKind::Standstill, explain(obstacle), self.ctx.now_ms());
+                .raise(AlarmKind::Standstill, detail, self.ctx.now_ms());
         }
     }
 }
 
-fn explain(obstacle: &Obstacle) -> String {
+fn explain(obstacle: &Obstacle, slots: Slots<'_>) -> String {
     match obstacle {
-        Obstacle::Pending(_) => format!(
-            "{obstacle} for longer than usual: check that the daemons have peers and that the \
-             chain is advancing"
-        ),
+        Obstacle::Pending(_) => {
+            let restart = match slots {
+                Slots::Nonces(_) => {
+                    "; if so, restart the daemon, which may not have announced the transaction \
+                     after a reorganization"
+                }
+                // The leader evicts the transaction and sends it again, which has the same effect.
+                Slots::Outputs(_) => "",
+            };
+            format!(
+                "{obstacle} for longer than usual: check that the daemons have peers and that \
+                 the chain is advancing{restart}"
+            )
+        }
         Obstacle::Underpriced { .. } => format!(
             "{obstacle}. It will execute when the base fee falls, or will be signed again with a \
-             higher fee once the daemons have dropped it"
+             higher fee once it has expired on the whole network. Restarting daemons does not \
+             help, because they fetch it back from their peers"
         ),
         _ => format!("payouts are stalled: {obstacle}"),
     }

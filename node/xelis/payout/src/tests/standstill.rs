@@ -91,7 +91,7 @@ async fn a_transaction_that_blocks_leave_out_is_told_and_one_that_becomes_stable
     let mut driver = after_steps(&world, 3).await;
     let alarm = alarm_within(&mut driver, MINUTE).await.unwrap();
     assert!(
-        alarm.contains("check that the daemons have peers"),
+        alarm.contains("check that the daemons have peers") && alarm.contains("restart the daemon"),
         "{alarm}"
     );
     // Executed, it takes more than a minute to become stable, and moves on with every block.
@@ -143,4 +143,63 @@ async fn a_wallet_that_hangs_is_known_before_the_time_that_building_may_take() {
     let alarm = alarm_within(&mut driver, 2 * MINUTE).await.unwrap();
     assert!(alarm.contains("timed out after 10 s"), "{alarm}");
     assert!(start.elapsed() <= MINUTE, "{:?}", start.elapsed());
+}
+
+/// A payout that only the second daemon has in its mempool, as after a reorganization there.
+async fn pending_on_second_daemon() -> (World, Node<PayoutDriver>) {
+    let mut world = owing();
+    let second = world.add_second();
+    let driver = after_steps(&world, 3).await;
+    second.lock().mempool = std::mem::take(&mut world.chain.lock().mempool);
+    (world, driver)
+}
+
+fn submissions(world: &World) -> usize {
+    world.chain.lock().submitted.len()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pending_transaction_is_sent_to_a_daemon_that_lacks_it_until_all_have_it() {
+    let (world, mut driver) = pending_on_second_daemon().await;
+    driver.step().await;
+    assert_eq!(submissions(&world), 1, "it is not due yet");
+
+    advance(world.config.resend_interval).await;
+    world.pause(true);
+    driver.step().await;
+    assert_eq!(submissions(&world), 1, "payouts are paused");
+
+    world.pause(false);
+    world.chain.lock().try_later = 1;
+    for expected in [2, 3, 3] {
+        driver.step().await;
+        assert_eq!(submissions(&world), expected);
+        advance(world.config.resend_interval).await;
+    }
+
+    world.mine_to_stability();
+    *world.second.as_ref().unwrap().lock() = world.chain.lock().clone();
+    world.finish(&mut driver).await;
+    assert_eq!(world.confirmed()[0].variants.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_underpriced_transaction_is_left_to_expire_and_no_restart_is_advised() {
+    let (world, mut driver) = pending_on_second_daemon().await;
+    world.wallet.lock().extra_fee = 50;
+    let alarm = alarm_within(&mut driver, MINUTE).await.unwrap();
+    assert!(
+        alarm.contains("Restarting daemons does not help"),
+        "{alarm}"
+    );
+
+    let before = submissions(&world);
+    world.chain.lock().mempool.clear();
+    advance(world.config.resend_interval).await;
+    driver.step().await;
+    assert_eq!(submissions(&world), before);
+
+    world.second.as_ref().unwrap().lock().mempool.clear();
+    driver.step().await;
+    assert_eq!(world.open().unwrap().variants.len(), 2);
 }
