@@ -481,6 +481,18 @@ tests:
               runbook: ops/runbooks/PayoutStuck.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100",coin="monero"}', values: '0+60x130' }
+    alert_rule_test:
+      - { alertname: PayoutStuck, eval_time: 119m, exp_alerts: [] }
+      - alertname: PayoutStuck
+        eval_time: 122m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a payout is stalled'
+              runbook: ops/runbooks/PayoutStuck.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '60x10' }
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="standstill"}', values: '1x10' }
     alert_rule_test:

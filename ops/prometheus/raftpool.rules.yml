@@ -188,8 +188,9 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
           runbook: ops/runbooks/StrayBlocks.md
+      # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases.
       - alert: PayoutStuck
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or max by (coin) (raftpool_payout_open_age_seconds) > 3600'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or max by (coin) (raftpool_payout_open_age_seconds{coin!="monero"}) > 3600 or max by (coin) (raftpool_payout_open_age_seconds{coin="monero"}) > 7200'
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'

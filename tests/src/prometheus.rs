@@ -28,8 +28,8 @@ const AGES: [(&str, &str); 2] = [
         "raftpool_template_age_seconds > 5",
     ),
     (
-        "raftpool_payout_open_age_seconds) > 3600",
-        "raftpool_payout_open_age_seconds) > 5",
+        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 3600"#,
+        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 5"#,
     ),
 ];
 
