@@ -44,11 +44,19 @@ impl Submission {
                     tracing::info!(target: LOG_TARGET, block = %id, "block accepted by the network");
                     return;
                 }
-                Ok(BlockOutcome::Rejected(error)) => {
+                Ok(BlockOutcome::Rejected(error)) if is_last => {
                     (self.count)("refused");
                     tracing::error!(target: LOG_TARGET, block = %id, %error, "block rejected by \
                         the daemons");
                     return;
+                }
+                // A daemon that is shutting down rejects a valid block with the same code.
+                Ok(BlockOutcome::Rejected(error)) => {
+                    (self.count)("refused_for_now");
+                    if backoff == BACKOFF_FIRST {
+                        tracing::error!(target: LOG_TARGET, block = %id, %error, "block rejected \
+                            by the daemons; retrying until the tip changes");
+                    }
                 }
                 Ok(BlockOutcome::NotInMainChain) if is_last => {
                     (self.count)("not_in_main_chain");

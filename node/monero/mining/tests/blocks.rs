@@ -51,3 +51,37 @@ async fn a_sibling_of_the_new_tip_is_submitted_but_an_older_block_is_stale() {
     assert_rejected(miner.submit(&older).await, "stale share");
     assert_eq!(pool.daemons[0].chain.lock().submitted.len(), 1);
 }
+
+/// A pool whose daemons reject so many submissions of the block that a miner has just found.
+async fn with_rejected_block(rejections: u32) -> Pool {
+    let pool = Pool::start().await;
+    pool.grow(|chain| {
+        chain.difficulty = 4;
+        chain.rejected_submissions = rejections;
+    })
+    .await;
+    let mut miner = pool.connect(4).await.unwrap();
+    let share = miner.find_share().await.unwrap();
+    miner.submit(&share).await.unwrap();
+    pool
+}
+
+#[tokio::test]
+async fn a_rejected_block_is_submitted_again_while_the_tip_is_unchanged() {
+    let pool = with_rejected_block(2).await;
+    let count = |outcome| pool.metric(SUBMISSIONS, outcome);
+    until(|| count("accepted") + count("refused") == 1).await;
+    assert_eq!((count("refused_for_now"), count("accepted")), (2, 1));
+    assert_eq!(pool.daemons[0].chain.lock().ids.len(), 3);
+}
+
+#[tokio::test]
+async fn a_rejected_block_is_given_up_when_the_tip_changes() {
+    let pool = with_rejected_block(u32::MAX).await;
+    let count = |outcome| pool.metric(SUBMISSIONS, outcome);
+    until(|| count("refused_for_now") >= 2).await;
+    assert_eq!(count("refused"), 0);
+    pool.grow(|_| {}).await;
+    until(|| count("refused") == 1).await;
+    assert_eq!(count("accepted"), 0);
+}

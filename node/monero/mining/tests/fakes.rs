@@ -37,6 +37,8 @@ pub struct Chain {
     pub is_down: bool,
     /// The number of submissions that get no response.
     pub lost_submissions: u32,
+    /// The number of submissions that are rejected.
+    pub rejected_submissions: u32,
     pub submitted: Vec<monero::Block>,
 }
 
@@ -58,6 +60,10 @@ impl Chain {
                 result["top_block_hash"] = json!(hex::encode(self.tip()));
             }
             "get_block_template" => self.fill_template(&mut result),
+            "submit_block" if self.rejected_submissions > 0 => {
+                self.rejected_submissions -= 1;
+                return Err(-7);
+            }
             "submit_block" => {
                 let blob = hex::decode(params[0].as_str().unwrap()).unwrap();
                 let block: monero::Block = deserialize(&blob).unwrap();
