@@ -35,8 +35,12 @@ pub(super) fn dotted(section: &str, name: &str) -> String {
     }
 }
 
-/// The aliases in one section, each with its current name.
+/// The aliases in one section, each with its current name. `[coins.NAME.SECTION]` has those of
+/// `[SECTION]`.
 fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let of_coin = section.strip_prefix("coins.");
+    let of_coin = of_coin.and_then(|rest| rest.split_once('.'));
+    let section = of_coin.map_or(section, |(_, section)| section);
     let aliases = ALIASES.into_iter().filter(move |(of, ..)| *of == section);
     aliases.map(|(_, alias, current)| (alias, current))
 }

@@ -83,3 +83,22 @@ fn what_monero_does_not_support_is_rejected_by_name() {
     let unknown = file("").replace("Regtest", "moon");
     check_error(&unknown, &[], "stagenet or regtest");
 }
+
+#[test]
+fn a_coins_section_accepts_the_aliases_of_the_top_level_section() {
+    let interval_ms = |more: &str, environment: &[(&str, &str)]| {
+        let config = parse(&file(more), environment).unwrap();
+        let coin = config.coin(Some("monero")).unwrap();
+        coin.sections.payout.sighting_gap_ms
+    };
+    let section = "[coins.monero.payout]\nsighting_gap_ms = 71";
+    assert_eq!(interval_ms(section, &[]), 71);
+    let variable = ("RAFTPOOL__COINS__MONERO__PAYOUT__SIGHTING_GAP_MS", "72");
+    assert_eq!(interval_ms(section, &[variable]), 72);
+    let both = file(&format!("{section}\nobservation_interval_ms = 73"));
+    check_error(
+        &both,
+        &[],
+        "`coins.monero.payout.sighting_gap_ms` is an alias",
+    );
+}
