@@ -15,6 +15,7 @@ use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::settings::ALL_SETTINGS;
 use raftpool_api::paths::{self, Get, Post};
 use raftpool_ledger::coin::Coin;
+use raftpool_ledger::command::Settings;
 use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -129,15 +130,28 @@ impl AdminClient {
         })
     }
 
-    /// The client for the coin that the operator selected.
+    /// The client for the coin that the operator selected. If the pool has several coins and the
+    /// default one is used, a note on standard error says so.
     ///
     /// # Errors
     /// As [`AdminClient::coins`] and [`CoinOption::select`].
     pub(crate) async fn select(&self, option: &CoinOption, access: Access) -> anyhow::Result<Self> {
-        let coin = match option.is_default(access) {
-            true => PoolCoin::default(),
-            false => option.select(&self.coins().await?, access)?,
+        let is_default = option.is_default(access);
+        let coins = match self.coins().await {
+            // The command's own request reports the failure, or works without a node.
+            Err(_) if is_default => Vec::new(),
+            coins => coins?,
         };
+        let coin = option.select(&coins, access)?;
+        if is_default && coin.is_one_of_several {
+            let others = coins.iter().filter(|other| **other != coin);
+            let others = Vec::from_iter(others.map(|other| format!("--coin {}", other.name)));
+            eprintln!(
+                "note: this covers only {}; for another coin, add {}",
+                coin.name,
+                others.join(" or ")
+            );
+        }
         Ok(self.for_coin(coin))
     }
 
@@ -149,6 +163,17 @@ impl AdminClient {
             config_file: self.config_file.clone(),
             coin,
         }
+    }
+
+    /// The coin's settings in the node's ledger.
+    ///
+    /// # Errors
+    /// As [`AdminClient::get`], and when there are none, or they have keys of a newer version.
+    pub(crate) async fn settings(&self) -> anyhow::Result<Settings> {
+        let settings = self.get(paths::SETTINGS).await?.value.settings;
+        Ok(settings
+            .context("the pool has no settings yet")?
+            .try_into()?)
     }
 
     /// The coin that requests are about.
@@ -317,7 +342,7 @@ impl AdminClient {
         Err(Missing::Refused {
             status: problem.status,
             title: problem.title,
-            detail: problem.detail,
+            detail: self.coin.qualify_commands(&problem.detail),
         })
     }
 

@@ -3,6 +3,7 @@
 //! The rest of the node knows a coin only as a [`CoinKind`] and, once it is connected, as a [`Chain`].
 //! To add a coin, implement both in a module here and list it in `built_in_coins`.
 
+mod confirmation;
 mod monero;
 mod peers;
 mod xelis;
@@ -27,6 +28,7 @@ use crate::doctor::Finding;
 use monero::Monero;
 use xelis::Xelis;
 
+pub(crate) use confirmation::confirm;
 pub use peers::{AskPeers, CoinPeers};
 // Only the default coin is a witness of the time, and accepts miners on the API's listener.
 pub(crate) use xelis::{ChainClock, GetworkDoor, getwork_router};
@@ -109,6 +111,11 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
         Recipient::plain(address)
     }
 
+    /// The most payees that one payout has, whatever the pool's setting.
+    fn payout_payees_max(&self) -> u32 {
+        self.coin().params.payees_max
+    }
+
     /// The constants of the chain.
     fn constants(&self, network: &str) -> ChainConstants;
 
@@ -118,8 +125,18 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// The first invalid value, with its key relative to the coin's section.
     fn check(&self, config: &CoinConfig) -> Result<(), ConfigError>;
 
-    /// Fails if a configured daemon is on another network. An unreachable daemon is not an error.
-    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>>;
+    /// Fails if a configured daemon is on another network. Returns the error of each daemon that does not
+    /// respond.
+    fn check_network<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Vec<String>>>;
+
+    /// The address that the configured wallet reports. `config` has its secrets.
+    fn wallet_address<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<String>>;
 
     /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.

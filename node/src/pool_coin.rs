@@ -2,10 +2,14 @@
 
 use anyhow::Context;
 use raftpool_api::dto::Decimal;
+use raftpool_api::dto::change::ChangeByHand;
 use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::export::ExportCoin;
 use raftpool_api::paths;
 use raftpool_ledger::coin::{Coin, Currency};
+
+/// The commands that a node's messages suggest, and that concern one coin.
+const COIN_COMMANDS: [&str; 4] = ["payout ", "block ", "pool ", "miner "];
 
 /// A coin as a node or an export describes it, which this binary need not support.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,6 +96,44 @@ impl PoolCoin {
         }
     }
 
+    /// A node's message about this coin, with `--coin` in the commands that it suggests.
+    pub(crate) fn qualify_commands(&self, message: &str) -> String {
+        let mut text = String::new();
+        let mut rest = message;
+        while let Some((before, quoted)) = rest.split_once("`raftpool ")
+            && let Some((words, after)) = quoted.split_once('`')
+        {
+            let is_about_coin = COIN_COMMANDS.iter().any(|start| words.starts_with(start));
+            text += before;
+            text += &match is_about_coin && !words.contains("--coin") {
+                true => self.command(words),
+                false => format!("`raftpool {words}`"),
+            };
+            rest = after;
+        }
+        text + rest
+    }
+
+    /// The subject of an audit log entry, with the amount of a move in coins instead of atomic units.
+    pub(crate) fn subject_of(&self, change: &ChangeByHand) -> Option<String> {
+        let about = change.about.as_deref()?;
+        let is_move = matches!(change.change.as_str(), "funds_moved" | "move_reversed");
+        let with_unit = || {
+            let (start, accounts) = about.split_once(" from ")?;
+            let label = start.trim_end_matches(|c: char| c.is_ascii_digit());
+            let amount = self.amount(start[label.len()..].parse::<u64>().ok()?);
+            Some(format!("{label}{amount} from {accounts}"))
+        };
+        let converted = is_move.then(with_unit).flatten();
+        Some(converted.unwrap_or_else(|| about.to_owned()))
+    }
+
+    /// The most payees of a payout, given the pool's setting.
+    pub(crate) fn payees_max(&self, setting: u32) -> u32 {
+        let kind = crate::coins::find(&self.name);
+        kind.map_or(setting, |kind| setting.min(kind.payout_payees_max()))
+    }
+
     /// The commands that decide on a payout, with its ID if several payouts are open.
     pub(crate) fn approve_or_reject(&self, payout_id: u64, open_payouts: usize) -> String {
         let [approve, reject] = ["approve", "reject"].map(|verb| match open_payouts > 1 {
@@ -155,6 +197,17 @@ mod tests {
         assert_eq!(other.amount(150_000_001_u64), "0.000150000001 XMR");
         assert_eq!(other.signed_amount(-1), "-0.000000000001 XMR");
         assert_eq!(default.amount(u128::MAX).len(), 44);
+    }
+
+    #[test]
+    fn suggested_commands_name_the_coin_only_in_a_pool_with_several() {
+        let message =
+            "run `raftpool payout reconcile`, `raftpool cluster finalize` or `raftpool pool";
+        assert_eq!(PoolCoin::default().qualify_commands(message), message);
+        let expected = message.replace("reconcile", "reconcile --coin monero");
+        for message in [message, &expected] {
+            assert_eq!(PoolCoin::sample().qualify_commands(message), expected);
+        }
     }
 
     #[test]

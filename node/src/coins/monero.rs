@@ -7,12 +7,12 @@ mod peers;
 
 use std::sync::Arc;
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use raftpool_coin::Addresses;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::Coin;
 use raftpool_monero_chain::{MoneroAddresses, TARGET_BLOCK_TIME};
-use raftpool_monero_payout::BLOCK_STABILITY_BLOCKS;
+use raftpool_monero_payout::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION};
 use schemars::schema_for;
 
 use super::{Chain, ChainConstants, ChainParts, CoinKind};
@@ -55,6 +55,10 @@ impl CoinKind for Monero {
         Ok(Arc::new(MoneroAddresses::new(parse_network(network)?)))
     }
 
+    fn payout_payees_max(&self) -> u32 {
+        PAYEES_PER_TRANSACTION as u32
+    }
+
     fn constants(&self, _: &str) -> ChainConstants {
         ChainConstants {
             address_prefix: "",
@@ -69,8 +73,22 @@ impl CoinKind for Monero {
         config::check(config)
     }
 
-    fn check_network<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, anyhow::Result<()>> {
+    fn check_network<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Vec<String>>> {
         Box::pin(reject_wrong_network(config))
+    }
+
+    fn wallet_address<'a>(
+        &'a self,
+        config: &'a CoinConfig,
+    ) -> BoxFuture<'a, anyhow::Result<String>> {
+        Box::pin(async move {
+            let wallet = config::wallet(config, config.wallet_password.clone())?;
+            let wallet = wallet.context("no wallet is configured")?;
+            Ok(wallet.address().await?.to_string())
+        })
     }
 
     fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
@@ -82,7 +100,8 @@ impl CoinKind for Monero {
     }
 }
 
-async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
+async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<Vec<String>> {
+    let mut unresponsive = Vec::new();
     let (network, daemons) = (config::network_of(config)?, config::daemons(config)?);
     for daemon in daemons {
         match daemon.info().await {
@@ -92,8 +111,8 @@ async fn reject_wrong_network(config: &CoinConfig) -> anyhow::Result<()> {
                 daemon.name(),
                 info.network
             ),
-            Err(error) => tracing::warn!(%error, "daemon is not responding yet"),
+            Err(error) => unresponsive.push(error.to_string()),
         }
     }
-    Ok(())
+    Ok(unresponsive)
 }

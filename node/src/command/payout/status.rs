@@ -26,16 +26,17 @@ pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Res
 /// The status of payouts for people.
 fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
     let status = &answer.value;
+    let message = |text: &str| coin.qualify_commands(&plain(text));
     let mut lines = Vec::new();
     lines.push(match &status.payouts_paused_reason {
-        Some(reason) => ("payouts", format!("paused: {}", plain(reason))),
+        Some(reason) => ("payouts", format!("paused: {}", message(reason))),
         None => ("payouts", "running".to_owned()),
     });
     if let Some(step) = &status.payout_step {
-        lines.push(("now", plain(step)));
+        lines.push(("now", message(step)));
     }
     let alarms = status.leader_errors.iter();
-    lines.extend(alarms.map(|error| ("ALARM", plain(error))));
+    lines.extend(alarms.map(|error| ("ALARM", message(error))));
     lines.extend(describe_open(status, now_ms, coin));
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
@@ -51,13 +52,13 @@ fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
                 "threshold {}, minimum interval {}, up to {} per payout",
                 coin.amount(settings.payout_threshold_atomic),
                 duration(settings.payout_interval_ms),
-                counted(settings.payout_payees_max, "payee"),
+                counted(coin.payees_max(settings.payout_payees_max), "payee"),
             ),
         ));
     }
     lines.push(("as of", describe_source(answer)));
     let changes = status.changes.iter();
-    lines.extend(changes.map(|change| ("changed", describe_change(change, now_ms))));
+    lines.extend(changes.map(|change| ("changed", describe_change(change, now_ms, coin))));
     lines.iter().fold(String::new(), |mut text, (name, value)| {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{name:<9} {value}");
@@ -170,8 +171,8 @@ fn describe_source(answer: &At<Status>) -> String {
     format!("log index {index} on node {node}, {certainty}")
 }
 
-fn describe_change(change: &ChangeByHand, now_ms: u64) -> String {
-    let about = match change.about.as_deref().map(plain) {
+fn describe_change(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
+    let about = match coin.subject_of(change).as_deref().map(plain) {
         Some(about) if !about.is_empty() => format!(" ({about})"),
         _ => String::new(),
     };
@@ -252,6 +253,41 @@ mod tests {
                  changed   payouts paused by node 1 16 minutes ago: r\n"
             )
         );
+    }
+
+    #[test]
+    fn a_monero_status_has_its_payee_limit_units_and_commands() {
+        let change = |change: &str, about: &str| {
+            json!({
+                "index": 9, "time_ms": 0, "author": "eve", "reason": "r", "change": change,
+                "about": about,
+            })
+        };
+        let fields = json!({
+            "open_payout": null,
+            "leader_errors": ["foreign_spend: run `raftpool payout reconcile` to record it"],
+            "settings": {
+                "network": "mainnet", "pool_address": "4pool", "pplns_fee_bps": 100,
+                "solo_fee_bps": 90, "pplns_window_milli": 2000, "schemes": ["pplns"],
+                "default_scheme": "pplns", "payout_threshold_atomic": "1",
+                "payout_interval_ms": 60_000, "payout_payees_max": 15, "pps_fee_bps": 200,
+                "fpps_fee_bps": 300, "reserve_ruin_per_million": 1000,
+                "reserve_floor_atomic": "0", "donation_bps": 0,
+            },
+            "changes": [
+                change("funds_moved", "25000000000000 from deposits to reserve"),
+                change("move_reversed", "move 7: 1 from fees to bonus"),
+            ],
+        });
+        let text = describe(&status(true, &fields), 0, &PoolCoin::sample());
+        for expected in [
+            "run `raftpool payout reconcile --coin monero` to record it",
+            "up to 14 payees per payout",
+            "(25.000000000000 XMR from deposits to reserve)",
+            "(move 7: 0.000000000001 XMR from fees to bonus)",
+        ] {
+            assert!(text.contains(expected), "{expected}: {text}");
+        }
     }
 
     #[test]

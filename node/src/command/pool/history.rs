@@ -78,7 +78,7 @@ fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec
     let mut entries = Vec::with_capacity(changes.len());
     let mut present: Option<&AdminSettings> = None;
     for change in changes.iter().rev() {
-        let mut entry = headline(change, now_ms);
+        let mut entry = headline(change, now_ms, coin);
         if let Some(settings) = &change.settings {
             let lines = match present {
                 None => listing(settings, coin),
@@ -96,9 +96,9 @@ fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec
     entries
 }
 
-fn headline(change: &ChangeByHand, now_ms: u64) -> String {
-    let about = change.about.as_deref();
-    let about = about.map_or_else(String::new, |about| format!(" ({})", plain(about)));
+fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
+    let about = coin.subject_of(change);
+    let about = about.map_or_else(String::new, |about| format!(" ({})", plain(&about)));
     let reversed = change.reversed_at_index;
     let reversed = reversed.map_or_else(String::new, |at| format!("; reversed at log index {at}"));
     format!(
