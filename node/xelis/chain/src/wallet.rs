@@ -22,6 +22,13 @@ pub trait Wallet: Send + Sync + 'static {
     /// Balance at the top the wallet has seen (not stable), in atomic units.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>>;
 
+    /// The account's next nonce as the wallet has it. A reorganization does not lower it.
+    fn nonce(&self) -> BoxFuture<'_, Result<u64, ChainError>>;
+
+    /// Makes the wallet read its balance and nonce again, and its history from a topoheight that it has
+    /// reached. It responds before it begins.
+    fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>>;
+
     /// The transactions of the wallet's account that it knows as executed, newest first: all that
     /// used up `from_nonce` or a later nonce, as long as its history was not left out
     /// (`--history-scan-mode none`) and is not being read now. Earlier ones may be among them.
@@ -49,6 +56,16 @@ pub trait Wallet: Send + Sync + 'static {
         nonce: u64,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>>;
+
+    /// Like [`Wallet::build`], but the transaction is discarded where it is built.
+    fn probe<'a>(
+        &'a self,
+        transfers: &'a [Transfer],
+        nonce: u64,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<(), ChainError>> {
+        Box::pin(async move { self.build(transfers, nonce, fee_atomic).await.map(drop) })
+    }
 }
 
 /// One payee of a transaction.
@@ -102,7 +119,7 @@ pub struct WalletSpend {
 pub struct SpentTo {
     /// The plain address of the receiver, also when an integrated one was paid.
     pub address: String,
-    /// The data that went with it, as in [`Address::data_json`].
+    /// The data that went with it, as in [`Address::data_json`]; null if the wallet cannot read it.
     pub data: Option<serde_json::Value>,
     /// How much, in atomic units.
     pub amount_atomic: u64,

@@ -304,6 +304,19 @@ impl Wallet for WalletClient {
         Box::pin(self.rpc.call("get_balance", json!({"asset": NATIVE_ASSET})))
     }
 
+    fn nonce(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
+        Box::pin(self.rpc.call("get_nonce", Value::Null))
+    }
+
+    fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>> {
+        let params = json!({"until_topoheight": from_topoheight, "auto_reconnect": true});
+        let read = |has_begun: bool| match has_begun {
+            true => Ok(()),
+            false => Err("the rescan did not begin".to_owned()),
+        };
+        Box::pin(self.rpc.read("rescan", params, read))
+    }
+
     fn spends(&self, from_nonce: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
         Box::pin(self.read_spends(from_nonce))
     }

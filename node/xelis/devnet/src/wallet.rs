@@ -3,6 +3,8 @@
 //! Like the official wallet it checks little: it builds with a nonce that is used or ahead. What it
 //! built without sending stays in its memory, as a changed nonce and balance, until it is cleared.
 //! Once it has lost its daemon, or was started without it, it stays offline until `set_online_mode`.
+//! After a reorganization its history is right, but it keeps the balance and nonce of the lost branch
+//! until a new block concerns it, or it connects again or rescans.
 
 mod build;
 mod history;
@@ -11,7 +13,7 @@ mod server;
 use std::net::SocketAddr;
 use std::sync::{
     Arc,
-    atomic::{AtomicBool, Ordering},
+    atomic::{AtomicBool, AtomicU64, Ordering},
 };
 
 use parking_lot::Mutex;
@@ -47,6 +49,8 @@ pub(crate) struct Wallet {
     /// Whether it can reach no daemon at all.
     is_cut_off: AtomicBool,
     cache: Mutex<Option<Cache>>,
+    /// The chain's count of undone changes when the wallet last read its balance and nonce in full.
+    synchronized_at: AtomicU64,
 }
 
 /// What the wallet believes after building.
@@ -61,6 +65,11 @@ struct BalanceParams {
     asset: Option<String>,
 }
 
+#[derive(Deserialize, Default)]
+struct RescanParams {
+    until_topoheight: Option<u64>,
+}
+
 #[derive(Deserialize)]
 struct OnlineParams {
     daemon_address: String,
@@ -73,7 +82,9 @@ impl Wallet {
         daemon: Arc<Daemon>,
         daemons: Vec<(SocketAddr, Arc<Daemon>)>,
     ) -> Arc<Self> {
+        let undo_count = daemon.view().with(|chain| chain.accounts().undo_count());
         Arc::new(Self {
+            synchronized_at: AtomicU64::new(undo_count),
             interface,
             key: wallet_key(&config.wallet_seed),
             signing_key: wallet_signing_key(&config.wallet_seed),
@@ -97,6 +108,9 @@ impl Wallet {
         let is_running = self.daemon.lock().is_running();
         if is_starting || !is_running {
             self.is_connected.store(is_running, Ordering::SeqCst);
+        }
+        if is_starting && is_running {
+            self.synchronize();
         }
     }
 
@@ -124,7 +138,36 @@ impl Wallet {
         let (_, daemon) = found.ok_or_else(|| RpcError::unspecified("Connection refused"))?;
         *self.daemon.lock() = Arc::clone(daemon);
         self.is_connected.store(true, Ordering::SeqCst);
+        self.synchronize();
         Ok(json!(true))
+    }
+
+    fn rescan(&self, params: &RescanParams) -> Result<Value, RpcError> {
+        if !self.is_online() {
+            return Err(RpcError::named(
+                "NOT_ONLINE_MODE",
+                "Wallet is not in online mode",
+            ));
+        }
+        if params.until_topoheight > Some(self.with_chain(|chain| chain.topoheight())) {
+            return Err(RpcError::named(
+                "RESCAN_TOPOHEIGHT_TOO_HIGH",
+                "Topoheight is too high to rescan",
+            ));
+        }
+        self.synchronize();
+        Ok(json!(true))
+    }
+
+    fn synchronize(&self) {
+        let undo_count = self.with_chain(|chain| chain.accounts().undo_count());
+        self.synchronized_at.store(undo_count, Ordering::SeqCst);
+    }
+
+    /// The next nonce and the balance that it has stored.
+    fn stored(&self) -> (u64, u64) {
+        let undo_count = self.synchronized_at.load(Ordering::SeqCst);
+        self.with_chain(|chain| chain.accounts().as_followed(&self.key, undo_count))
     }
 
     fn with_chain<T>(&self, action: impl FnOnce(&mut Chain) -> T) -> T {
@@ -158,11 +201,7 @@ impl Wallet {
 
     fn balance(&self, params: &BalanceParams) -> Result<Value, RpcError> {
         match params.asset.as_deref() {
-            None | Some(NATIVE_ASSET) => {
-                Ok(json!(self.with_chain(|chain| {
-                    chain.accounts().balance_atomic(&self.key)
-                })))
-            }
+            None | Some(NATIVE_ASSET) => Ok(json!(self.stored().1)),
             Some(asset) => Err(RpcError::named(
                 "BALANCE_NOT_FOUND",
                 format!("No balance for asset {asset}"),
@@ -176,6 +215,10 @@ impl Service for Wallet {
         &self.interface
     }
 
+    fn drops_connection(&self, method: &str, params: &Params) -> bool {
+        method == "build_transaction" && self.panics_on(params)
+    }
+
     async fn call(&self, method: &str, params: Params) -> Result<Value, RpcError> {
         match method {
             "get_version" => params.none().map(|()| json!(self.dialect().version())),
@@ -187,9 +230,8 @@ impl Service for Wallet {
                 .none()
                 .map(|()| json!(self.with_chain(|chain| chain.topoheight()))),
             // What was only built does not show here, although the next build counts it.
-            "get_nonce" => params
-                .none()
-                .map(|()| json!(self.with_chain(|chain| chain.accounts().next_nonce(&self.key)))),
+            "get_nonce" => params.none().map(|()| json!(self.stored().0)),
+            "rescan" => self.rescan(&params.read_or_default()?),
             "get_balance" => self.balance(&params.read_or_default()?),
             "has_balance" => self
                 .balance(&params.read_or_default()?)

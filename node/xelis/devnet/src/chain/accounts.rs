@@ -21,11 +21,24 @@ struct Account {
     balances: Vec<(u64, u64)>,
 }
 
+/// An account as it was before a reorganization undid something of it.
+#[derive(Debug, Clone, Copy)]
+struct Undone {
+    /// Counts such changes of all accounts, from 1.
+    number: u64,
+    nonce: u64,
+    /// None once the account has received something since.
+    balance_atomic: Option<u64>,
+}
+
 /// All accounts.
 #[derive(Debug, Clone, Default)]
 pub struct Accounts {
     // Ordered, so that listings are the same in every run.
     by_key: BTreeMap<[u8; 32], Account>,
+    /// Of each account since its last spend, oldest first.
+    undone: BTreeMap<[u8; 32], Vec<Undone>>,
+    undo_count: u64,
 }
 
 impl Accounts {
@@ -93,7 +106,35 @@ impl Accounts {
         self.by_key.len()
     }
 
+    /// How often something was undone of any account.
+    pub(crate) fn undo_count(&self) -> u64 {
+        self.undo_count
+    }
+
+    /// The next nonce and the balance for a wallet that synchronized at `undo_count`. Since then, it has
+    /// read its balance only when a block concerned it, and its nonce only when it spent.
+    pub(crate) fn as_followed(&self, key: &[u8; 32], undo_count: u64) -> (u64, u64) {
+        let undone = self.undone.get(key).into_iter().flatten();
+        let mut missed = undone.filter(|undone| undone.number > undo_count);
+        let nonce = missed.clone().next().map(|undone| undone.nonce);
+        let balance_atomic = missed.find_map(|undone| undone.balance_atomic);
+        (
+            nonce.unwrap_or_else(|| self.next_nonce(key)),
+            balance_atomic.unwrap_or_else(|| self.balance_atomic(key)),
+        )
+    }
+
     pub(super) fn credit(&mut self, key: [u8; 32], amount_atomic: u64, topoheight: u64) {
+        if let Some(all) = self.undone.get_mut(&key) {
+            all.iter_mut().for_each(|it| it.balance_atomic = None);
+            all.dedup_by(|later, earlier| {
+                let is_same = later.nonce == earlier.nonce;
+                if is_same {
+                    earlier.number = later.number;
+                }
+                is_same
+            });
+        }
         let balance = self.balance_atomic(&key).saturating_add(amount_atomic);
         let account = self.by_key.entry(key).or_default();
         if account.nonces.is_empty() {
@@ -106,6 +147,7 @@ impl Accounts {
     pub(super) fn spend(&mut self, key: [u8; 32], amount_atomic: u64, topoheight: u64) {
         let balance = self.balance_atomic(&key).saturating_sub(amount_atomic);
         let nonce = self.next_nonce(&key) + 1;
+        self.undone.remove(&key);
         let account = self.by_key.entry(key).or_default();
         put(&mut account.balances, topoheight, balance);
         put(&mut account.nonces, topoheight, nonce);
@@ -113,9 +155,16 @@ impl Accounts {
 
     /// Forgets what happened to an account at `topoheight` and later.
     pub(super) fn undo_from(&mut self, key: &[u8; 32], topoheight: u64) {
+        self.undo_count += 1;
+        let before = Undone {
+            number: self.undo_count,
+            nonce: self.next_nonce(key),
+            balance_atomic: Some(self.balance_atomic(key)),
+        };
         let Some(account) = self.by_key.get_mut(key) else {
             return;
         };
+        self.undone.entry(*key).or_default().push(before);
         account.balances.retain(|(at, _)| *at < topoheight);
         account.nonces.retain(|(at, _)| *at < topoheight);
         if account.nonces.is_empty() {
