@@ -3,7 +3,7 @@
 pub(crate) mod blocks;
 mod outputs;
 pub(crate) mod slots;
-mod transactions;
+pub(crate) mod transactions;
 mod wallet;
 mod wallet_choice;
 pub(crate) mod wallet_watch;
@@ -17,10 +17,11 @@ use raftpool_ledger::coin::Currency;
 
 use crate::PayoutConfig;
 use crate::obstacle::{Obstacle, with_causes};
+use crate::wallet_trust::Rescans;
 
-use outputs::SpentSince;
+use outputs::Anchors;
 pub(crate) use raftpool_coin::payout::{SignedTransaction, Tip};
-pub(crate) use wallet::{Holdings, NoEstimate, NotBuilt, PoolWallet};
+pub(crate) use wallet::{Holdings, NotBuilt, PoolWallet};
 use wallet_choice::WalletFailures;
 
 /// The chain as the control loops see it.
@@ -33,7 +34,8 @@ pub(crate) struct Chain {
     pub(crate) wallet: Option<Arc<dyn Wallet>>,
     peer_wallets: PeerWallets,
     wallet_failures: WalletFailures,
-    spent_since: SpentSince,
+    pub(crate) rescans: Rescans,
+    anchors: Anchors,
     config: PayoutConfig,
 }
 
@@ -46,7 +48,8 @@ impl Chain {
             wallet: coin.wallet,
             peer_wallets: coin.peer_wallets,
             wallet_failures: WalletFailures::default(),
-            spent_since: SpentSince::default(),
+            rescans: Rescans::default(),
+            anchors: Anchors::default(),
             config,
         }
     }

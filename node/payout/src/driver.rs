@@ -10,6 +10,7 @@ mod build;
 pub(crate) mod eviction;
 mod fee;
 pub(crate) mod insight;
+mod isolation;
 mod lanes;
 mod reservation;
 pub(crate) mod sent;
@@ -33,6 +34,7 @@ use crate::chain::slots::{NonceFacts, TakenSlot};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
 use crate::driver::insight::Insight;
+use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
@@ -53,6 +55,7 @@ pub struct PayoutDriver {
 /// Derived state: lost with the process or the leadership, and found out again.
 struct Memory {
     suspicion: Suspicion,
+    audit: AddressAudit,
     /// Looks at which the chain's next free slot was found too low.
     behind: Sightings<u64>,
     /// Looks at which the wallet did not cover what the pool owes.
@@ -69,6 +72,7 @@ impl Memory {
     fn new(ctx: &Context) -> Self {
         Self {
             suspicion: Suspicion::default(),
+            audit: AddressAudit::default(),
             behind: Sightings::new(ctx.config.sighting_gap),
             short: Sightings::new(ctx.config.sighting_gap),
             defunct: BTreeSet::new(),
@@ -250,21 +254,40 @@ impl PayoutDriver {
         Ok(())
     }
 
-    /// A wallet of the pool that follows the same chain as the daemon.
+    /// A wallet that can sign. That takes its history only on a chain of outputs.
     async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+        if self.ctx.chain.has_outputs() {
+            return self.trusted_wallet(topoheight).await;
+        }
         let wallet = self.ctx.chain.ready_wallet(Some(topoheight)).await;
-        match &wallet {
+        self.note_wallet(&wallet);
+        wallet
+    }
+
+    /// A wallet of the pool that follows the same chain as the daemon, and agrees with the ledger.
+    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+        let wallet = self.ctx.trusted_wallet(topoheight).await;
+        self.note_wallet(&wallet);
+        wallet
+    }
+
+    fn note_wallet(&self, wallet: &Result<PoolWallet, Obstacle>) {
+        match wallet {
             Err(obstacle @ Obstacle::WalletAddress { .. }) => {
                 let (kind, now_ms) = (AlarmKind::WalletAddress, self.ctx.now_ms());
                 self.alarms.raise(kind, obstacle.to_string(), now_ms);
             }
+            Err(Obstacle::WalletHistory(detail)) => {
+                let (kind, now_ms) = (AlarmKind::WalletUnusable, self.ctx.now_ms());
+                self.alarms.scoped(0).raise(kind, detail.clone(), now_ms);
+            }
             Err(_) => {}
             Ok(_) => {
+                self.alarms.scoped(0).clear(AlarmKind::WalletUnusable);
                 self.alarms.clear(AlarmKind::WalletAddress);
                 self.alarms.clear(AlarmKind::NoWallet);
             }
         }
-        wallet
     }
 
     /// A slot is used up for good by nothing the ledger knows. Seen often enough, all payouts

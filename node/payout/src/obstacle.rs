@@ -94,7 +94,7 @@ pub(crate) enum Obstacle {
     Inconsistent(String),
     #[error("wallet request failed ({what}): {error}")]
     Wallet { what: &'static str, error: String },
-    #[error("the wallet is not connected to a daemon")]
+    #[error("the wallet is not connected to a daemon that it can follow")]
     WalletOffline,
     #[error("the wallet is at {position} {wallet}, but the daemon is at {daemon}")]
     WalletBehind {
@@ -104,6 +104,10 @@ pub(crate) enum Obstacle {
     },
     #[error("the wallet's address is {found}, but the pool's address is {wanted}")]
     WalletAddress { found: String, wanted: String },
+    #[error("{0}")]
+    WalletHistory(String),
+    #[error("the wallet is rescanning after a reorganization: wait a few seconds")]
+    WalletRescanning,
     #[error("the wallet's state changed while it was being queried")]
     WalletMoved,
     #[error(

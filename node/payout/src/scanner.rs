@@ -29,6 +29,7 @@ use crate::scanner::reading::{Stretch, Unreadable};
 use crate::scanner::sums::Sums;
 use crate::sightings::Sightings;
 use crate::status::ScanStep;
+use crate::wallet_start;
 
 /// The control loop that reads the network's stable blocks.
 pub struct Scanner {
@@ -40,6 +41,8 @@ pub struct Scanner {
     looked_at: Option<u64>,
     /// The last block beyond the newest sample that was looked at.
     ahead: Option<u64>,
+    /// The tip at which the record of the wallet's history was last brought up to date.
+    refreshed_at: Option<u64>,
 }
 
 impl ControlLoop for Scanner {
@@ -73,6 +76,7 @@ impl Scanner {
             unreadable,
             looked_at: None,
             ahead: None,
+            refreshed_at: None,
         }
     }
 
@@ -87,6 +91,7 @@ impl Scanner {
         self.ctx
             .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
+        self.refresh_wallet_history(&before).await;
         if let Some(step) = self.look_at_orphaned(&before, fees).await? {
             return Ok(step);
         }
@@ -108,6 +113,18 @@ impl Scanner {
             }
         }
         self.publish(stretch, &sums).await
+    }
+
+    /// Records the start long before a payout needs it, so that early backups have it too. A failure does
+    /// not hold up the scan: a reservation or reconciliation meets it again and reports it.
+    async fn refresh_wallet_history(&mut self, tip: &Tip) {
+        if self.refreshed_at == Some(tip.topoheight) {
+            return;
+        }
+        match wallet_start::refresh(&self.ctx).await {
+            Ok(()) => self.refreshed_at = Some(tip.topoheight),
+            Err(problem) => tracing::debug!(%problem, "cannot record the wallet's history"),
+        }
     }
 
     /// The next stretch, stable or not.

@@ -2,6 +2,7 @@
 
 use crate::context::Context;
 use crate::obstacle::Obstacle;
+use crate::wallet_start;
 
 /// How often the wallet is asked when its balance changes in between.
 const ATTEMPTS: usize = 3;
@@ -9,6 +10,10 @@ const ATTEMPTS: usize = 3;
 /// In atomic units; below zero when the wallet lacks money. Stray blocks that are not acknowledged
 /// belong to their miners, and are no surplus.
 pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, Obstacle> {
+    if ctx.chain.has_outputs() {
+        // No backup may have a deposit without the funding that exposes a wallet that lacks it.
+        wallet_start::record_missing(ctx).await?;
+    }
     for _ in 1..ATTEMPTS {
         match compare(ctx).await {
             Err(Obstacle::WalletMoved) => {}
@@ -28,7 +33,7 @@ async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
     })?;
     let chain = &ctx.chain;
     let tip = chain.believed_tip().await?;
-    let wallet = chain.ready_wallet(Some(tip.topoheight)).await?;
+    let wallet = ctx.trusted_wallet(tip.topoheight).await?;
     let held = wallet.holdings(&maturing).await?;
     let mut surplus = i128::from(held.balance_atomic) - i128::from(held.unsettled_atomic);
     surplus -= accounts.expected_in_wallet_atomic();

@@ -8,8 +8,11 @@ mod blocks;
 mod failover;
 mod fees;
 mod funds;
+mod payees;
 mod restore;
 mod sales;
+mod theft;
+mod stale_wallet;
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -28,6 +28,7 @@ mod reservation;
 mod sign;
 pub(crate) mod verify;
 pub(crate) mod view;
+pub(crate) mod wallet_history;
 
 pub(crate) use abandon::abandon;
 pub(crate) use approval::{approve, reject};

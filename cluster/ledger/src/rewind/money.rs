@@ -17,6 +17,9 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     blocks(books, now)?;
     payouts(books, now)?;
     rewrite_one(books, key::pause(), |pause| now.cap(&mut pause.since_ms))?;
+    rewrite_one(books, key::wallet_history(), |history| {
+        now.cap(&mut history.moved_at_ms);
+    })?;
     rewrite_one(books, key::reserve(), |it| now.cap(&mut it.changed_at_ms))?;
     rewrite_one(books, key::prices(), |it| price::expire_all(it, now.0))?;
     rewrite_one(books, key::recovery(), |it| now.cap_day(&mut it.until_day))?;

@@ -35,6 +35,29 @@ pub trait Wallet: Send + Sync + 'static {
     /// nonces. Earlier ones may be included.
     fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>>;
 
+    /// Whether its history has an entry, which it lacks if it was restored from a later height. Only
+    /// called on a chain of outputs.
+    fn knows(&self, _entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async { Ok(true) })
+    }
+
+    /// The transaction that created its oldest unspent output, with its topoheight. Only called on a chain
+    /// of outputs.
+    fn oldest_output(&self) -> BoxFuture<'_, Result<Option<([u8; 32], u64)>, WalletError>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    /// The account's next nonce as the wallet has it; `None` on a chain of outputs.
+    fn nonce(&self) -> BoxFuture<'_, Result<Option<u64>, WalletError>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    /// Makes it read its balance and nonce again, and its history from a topoheight that it has reached.
+    /// Only called on a chain with nonces.
+    fn rescan(&self, _from_topoheight: u64) -> BoxFuture<'_, Result<(), WalletError>> {
+        Box::pin(async { Err(WalletError::other("the wallet cannot rescan")) })
+    }
+
     /// The fee that the chain requires now for these transfers. `inputs` is empty until they are chosen.
     /// It must not overestimate: a signed payout with a lower fee is signed again.
     fn estimate_fee_atomic<'a>(
@@ -53,6 +76,16 @@ pub trait Wallet: Send + Sync + 'static {
         payout: &'a Payout,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>>;
+
+    /// Builds a payout that is not in the ledger and discards the transaction, to find out whether the
+    /// wallet can pay its payees. Another node's wallet does not return the transaction at all.
+    fn probe<'a>(
+        &'a self,
+        payout: &'a Payout,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<(), WalletError>> {
+        Box::pin(async move { self.build(payout, fee_atomic).await.map(drop) })
+    }
 
     /// Chooses the inputs of a payout among outputs that are unlocked and stable. Only called on a chain
     /// of outputs; see [`InputRequest::largest_first`].
@@ -82,7 +115,7 @@ pub struct WalletError {
 /// The kinds of failure that the service tells apart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WalletErrorKind {
-    /// The wallet named a reason that lies in a payee. Payees are then excluded to find that one.
+    /// The wallet named a reason that lies in a payee. The payees are then probed without a retry.
     Payee,
     /// It did not respond in time; a smaller transaction may help.
     TooSlow,
@@ -124,8 +157,31 @@ pub struct SignedTransaction {
     pub reference_topoheight: u64,
     /// The outputs that it spends; empty on a chain with nonces.
     pub inputs: Vec<Input>,
-    /// Stored with the variant and never shown, such as the transaction key; at most 32 KiB.
+    /// The key that proves the payment, if the coin needs one; at most 32 KiB. It is stored with the
+    /// variant, and shown only to the operator and the payees.
     pub coin_data: Vec<u8>,
+}
+
+/// Something that the history of a complete wallet has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct HistoryEntry {
+    /// What it is.
+    pub kind: EntryKind,
+    /// The hash of the transaction, or for a reward that of the block.
+    pub hash: [u8; 32],
+    /// Its position in the chain.
+    pub topoheight: u64,
+}
+
+/// The kinds of [`HistoryEntry`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EntryKind {
+    /// A transaction that spent from the wallet.
+    Spend,
+    /// A block that paid the wallet.
+    Reward,
+    /// Any transaction that created an output of the wallet, including change.
+    Income,
 }
 
 /// An outgoing transaction in a wallet's history.

@@ -9,7 +9,9 @@ use std::{fmt, ops::RangeInclusive, sync::Arc};
 
 use serde::{Deserialize, de::DeserializeOwned, de::IgnoredAny};
 use serde_json::{Value, json};
-pub use types::{Balance, Output, Payee, Priority, SignedTransaction, Transfer, TransferKind};
+pub use types::{
+    Balance, Destination, Output, Payee, Priority, SignedTransaction, Transfer, TransferKind,
+};
 
 use crate::{Address, ChainError, Failure, Hash, KeyImage, Network};
 use crate::{PAYEES_MAX, Transport, rpc::Rpc};
@@ -20,6 +22,8 @@ pub mod code {
     pub const WRONG_ADDRESS: i64 = -2;
     /// The transaction cannot be built, for example because the daemon is unreachable.
     pub const GENERIC_TRANSFER_ERROR: i64 = -4;
+    /// The wallet runs with `--restricted-rpc`.
+    pub const DENIED: i64 = -7;
     /// No wallet is open.
     pub const NOT_OPEN: i64 = -13;
     /// The usable outputs do not cover the amount and the fee.
@@ -30,6 +34,8 @@ pub mod code {
     pub const TX_TOO_LARGE: i64 = -18;
     /// The chain has too few outputs for a ring.
     pub const NOT_ENOUGH_OUTS_TO_MIX: i64 = -19;
+    /// The wallet has no spend key.
+    pub const WATCH_ONLY: i64 = -29;
     /// The unlocked balance does not cover the amount and the fee.
     pub const NOT_ENOUGH_UNLOCKED_MONEY: i64 = -37;
     /// The daemon is unreachable.
@@ -74,6 +80,19 @@ impl Wallet {
     pub async fn address(&self) -> Result<Address, ChainError> {
         let params = json!({"account_index": 0, "address_index": [0]});
         self.address_from("get_address", params).await
+    }
+
+    /// Fails with [`code::DENIED`] or [`code::WATCH_ONLY`] if it can never build a transaction.
+    ///
+    /// `describe_transfer` checks both before its parameters, and neither signs nor reveals a key.
+    pub async fn check_can_sign(&self) -> Result<(), ChainError> {
+        let Err(error) = self.command("describe_transfer", json!({})).await else {
+            return Ok(());
+        };
+        match error.code() {
+            None | Some(code::DENIED | code::NOT_OPEN | code::WATCH_ONLY) => Err(error),
+            Some(_) => Ok(()),
+        }
     }
 
     /// The height of the newest block that it has scanned. The wallet's own `height` is one more.

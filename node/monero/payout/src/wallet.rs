@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use raftpool_coin::payout::{
-    Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError, WalletSpend,
+    EntryKind, HistoryEntry, Input, InputRequest, Selection, SignedTransaction, Wallet,
+    WalletError, WalletSpend,
 };
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
 use raftpool_monero_chain::daemon::{KeyImageStatus, spent_key_images};
-use raftpool_monero_chain::wallet::{Output, Transfer};
+use raftpool_monero_chain::wallet::{Output, Transfer, TransferKind};
 use raftpool_monero_chain::{Daemon, Hash, KeyImage, verify_payment};
 
+use crate::destinations::sent_to_others;
 use crate::errors::unavailable;
 use crate::link::{Built, Call, Link, Order};
 use crate::pool::Pool;
@@ -22,21 +24,11 @@ pub(crate) struct MoneroWallet {
 }
 
 impl MoneroWallet {
-    /// The wallet's unspent outputs that a daemon also knows as unspent, and the others.
-    async fn outputs(&self) -> Result<(Vec<Output>, Vec<Output>), WalletError> {
+    /// The outputs that the wallet considers unspent, and their key images.
+    async fn outputs(&self) -> Result<(Vec<Output>, Vec<KeyImage>), WalletError> {
         let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
-        let key_images: Vec<KeyImage> = outputs.iter().map(|it| it.key_image).collect();
-        let key_images = key_images.as_slice();
-        let query = |daemon: Daemon| async move { daemon.is_key_image_spent(key_images).await };
-        let statuses = self.pool.daemons.query(query).await.map_err(unavailable)?;
-        let (mut free, mut spent) = (Vec::new(), Vec::new());
-        for (output, status) in outputs.into_iter().zip(statuses) {
-            match status {
-                KeyImageStatus::Unspent => free.push(output),
-                KeyImageStatus::SpentInPool | KeyImageStatus::SpentInChain => spent.push(output),
-            }
-        }
-        Ok((free, spent))
+        let key_images = outputs.iter().map(|it| it.key_image).collect();
+        Ok((outputs, key_images))
     }
 }
 
@@ -62,12 +54,7 @@ impl Wallet for MoneroWallet {
 
     /// The wallet connects to its daemon whenever it needs to.
     fn reconnect(&self) -> BoxFuture<'_, Result<(), WalletError>> {
-        Box::pin(async move {
-            match self.is_online().await? {
-                true => Ok(()),
-                false => Err(unavailable("the wallet cannot reach its --daemon-address")),
-            }
-        })
+        Box::pin(self.link.call::<()>(Call::Reconnect))
     }
 
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
@@ -98,16 +85,43 @@ impl Wallet for MoneroWallet {
             for (transfer, blob) in transfers.into_iter().zip(blobs) {
                 let undecodable = || unavailable(format!("cannot decode {}", transfer.id));
                 let key_images = spent_key_images(&blob).ok_or_else(undecodable)?;
+                let (amount_atomic, transfers) =
+                    sent_to_others(&transfer, &self.pool.address, self.pool.network);
                 spends.push(WalletSpend {
                     hash: transfer.id.0,
                     inputs: key_images.iter().map(|key_image| key_image.0).collect(),
                     topoheight: transfer.height,
-                    amount_atomic: transfer.amount_atomic,
+                    amount_atomic,
                     fee_atomic: transfer.fee_atomic,
+                    transfers,
                     ..WalletSpend::default()
                 });
             }
             Ok(spends)
+        })
+    }
+
+    /// A reward is known by its height, because the ledger has the block's ID and not its transaction's.
+    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async move {
+            let transfers: Vec<Transfer> =
+                self.link.call(Call::Transfers(entry.topoheight)).await?;
+            Ok(transfers.iter().any(|transfer| match entry.kind {
+                EntryKind::Spend => {
+                    transfer.kind == TransferKind::Out && transfer.id.0 == entry.hash
+                }
+                EntryKind::Reward => transfer.kind == TransferKind::Block,
+                EntryKind::Income => transfer.id.0 == entry.hash,
+            }))
+        })
+    }
+
+    fn oldest_output(&self) -> BoxFuture<'_, Result<Option<([u8; 32], u64)>, WalletError>> {
+        Box::pin(async move {
+            let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
+            let funds = outputs.iter().filter(|output| output.amount_atomic > 0);
+            let oldest = funds.min_by_key(|output| (output.height, output.tx_hash.0));
+            Ok(oldest.map(|output| (output.tx_hash.0, output.height)))
         })
     }
 
@@ -116,12 +130,8 @@ impl Wallet for MoneroWallet {
         transfers: &'a [(String, u64)],
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
-        Box::pin(async move {
-            let query = |daemon: Daemon| async move { daemon.fee_estimate().await };
-            let fees = self.pool.daemons.query(query).await.map_err(unavailable)?;
-            let weight = rules::weight_min(inputs.len(), transfers.len());
-            Ok(fees.per_weight_atomic.saturating_mul(weight))
-        })
+        let (inputs, payees) = (inputs.len(), transfers.len());
+        Box::pin(self.pool.estimate_fee_atomic(&self.link, inputs, payees))
     }
 
     /// The wallet chooses the fee.
@@ -131,7 +141,8 @@ impl Wallet for MoneroWallet {
         _fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
-            let order = Order::of(payout);
+            let mut order = Order::of(payout, self.pool.fee_priority);
+            order.priority = self.pool.priority_for(&self.link, &order).await?;
             let payees = order.payees(self.pool.network)?;
             let view_key = self.pool.view_key_from(&self.link).await?;
             let built: Built = self.link.call(Call::Build(order)).await?;
@@ -156,21 +167,45 @@ impl Wallet for MoneroWallet {
         })
     }
 
+    fn probe<'a>(
+        &'a self,
+        payout: &'a Payout,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<(), WalletError>> {
+        Box::pin(async move {
+            if matches!(self.link, Link::Local(_)) {
+                return self.build(payout, fee_atomic).await.map(drop);
+            }
+            let order = Order::of(payout, crate::Priority::Low);
+            self.link.call::<()>(Call::Probe(order)).await
+        })
+    }
+
     fn select_inputs<'a>(
         &'a self,
         request: InputRequest<'a>,
     ) -> BoxFuture<'a, Result<Selection, WalletError>> {
         Box::pin(async move {
             let height = self.topoheight().await?;
-            let (free, _) = self.outputs().await?;
+            let (outputs, key_images) = self.outputs().await?;
+            let statuses = self.pool.key_image_statuses(&key_images).await;
+            let all = outputs.into_iter().zip(statuses.map_err(unavailable)?);
+            let free = all.filter(|(_, status)| *status == KeyImageStatus::Unspent);
+            let free = Vec::from_iter(free.map(|(output, _)| output));
             Ok(rules::select(request, &free, height))
         })
     }
 
+    /// A reconciliation must see the mempool as it is now, so this bypasses the cache.
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
         Box::pin(async move {
-            let (_, spent) = self.outputs().await?;
-            Ok(spent.iter().map(|output| output.key_image.0).collect())
+            let (_, key_images) = self.outputs().await?;
+            let key_images = key_images.as_slice();
+            let query = |daemon: Daemon| async move { daemon.is_key_image_spent(key_images).await };
+            let statuses = self.pool.daemons.query(query).await.map_err(unavailable)?;
+            let all = key_images.iter().zip(statuses);
+            let spent = all.filter(|(_, status)| *status != KeyImageStatus::Unspent);
+            Ok(spent.map(|(key_image, _)| key_image.0).collect())
         })
     }
 }

@@ -160,6 +160,14 @@ impl ExplainedNonces {
         })
     }
 
+    /// Before the first payout, when the nonces below `start` are the wallet's own past.
+    pub(crate) fn before_payouts(start: u64) -> Self {
+        Self {
+            lowest: start,
+            highest: start,
+        }
+    }
+
     /// The same, when all below `floor` are known as used: an older payout may be confirmed last.
     pub(crate) fn used_below(self, floor: u64) -> Self {
         Self {

@@ -3,6 +3,7 @@
 //! A payout may only be due in days, and the node that leads then may be another one. A wallet that
 //! refuses the password, or is another one, is told at once and on every node that has one; one that
 //! does not answer gets some minutes, because it may be starting. One that is offline is reconnected.
+//! One that works is compared with the ledger.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,8 +13,11 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use super::PoolWallet;
 use crate::alarm::{Alarm, AlarmKind, Alarms};
 use crate::context::Context;
+use crate::obstacle::Obstacle;
+use crate::wallet_trust;
 
 /// What metrics call it.
 const NAME: &str = "wallet";
@@ -23,6 +27,11 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const OFFLINE_MAX: Duration = Duration::from_secs(30);
 /// A wallet that synchronises or is upgraded is back by then.
 const SILENT_MAX: Duration = Duration::from_secs(300);
+
+/// Between two comparisons with the ledger.
+const COMPARISON_INTERVAL: Duration = Duration::from_secs(30);
+/// The scope of their alarm, which the wallet's other states do not clear.
+const COMPARISON_SCOPE: u64 = 1;
 
 /// The running question.
 pub(crate) struct WalletWatch {
@@ -56,15 +65,35 @@ async fn run(ctx: Arc<Context>, alarms: Arc<Alarms>, mut stopped: watch::Receive
         heard_at: Instant::now(),
         offline_since: None,
     };
-    loop {
-        let look = async {
+    let looks = async {
+        loop {
             look(&ctx, &*wallet, &alarms, &mut seen).await;
             tokio::time::sleep(INTERVAL).await;
-        };
-        tokio::select! {
-            () = look => {}
-            _ = stopped.wait_for(|stopped| *stopped) => return,
         }
+    };
+    tokio::select! {
+        () = looks => {}
+        () = keep_comparing(&ctx, &wallet, alarms.scoped(COMPARISON_SCOPE)) => {}
+        _ = stopped.wait_for(|stopped| *stopped) => {}
+    }
+}
+
+async fn keep_comparing(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Alarms>) {
+    let candidate = PoolWallet::new(ctx.chain.clone(), wallet.clone());
+    loop {
+        let compared = async {
+            let tip = ctx.chain.believed_tip().await?;
+            candidate.check_ready(Some(tip.topoheight)).await?;
+            wallet_trust::check(ctx, &**wallet).await
+        };
+        match compared.await {
+            Ok(()) => alarms.clear(AlarmKind::WalletUnusable),
+            Err(Obstacle::WalletHistory(detail)) => {
+                alarms.raise(AlarmKind::WalletUnusable, detail, ctx.now_ms());
+            }
+            Err(problem) => tracing::debug!(%problem, "cannot compare the wallet with the ledger"),
+        }
+        tokio::time::sleep(COMPARISON_INTERVAL).await;
     }
 }
 
@@ -119,10 +148,10 @@ async fn keep_online(
         if let Err(error) = wallet.reconnect().await {
             if since.elapsed() >= OFFLINE_MAX {
                 let detail = format!(
-                    "the wallet is offline and cannot be reconnected: start its daemon, or set \
-                     {} to a daemon that the wallet can reach ({})",
-                    ctx.chain.coin.wallet_daemon_setting(),
-                    error.message
+                    "the wallet is offline and cannot be reconnected: {}; if it cannot reach its \
+                     daemon, start the daemon or correct {}",
+                    error.message,
+                    ctx.chain.coin.wallet_daemon_setting()
                 );
                 alarms.raise(AlarmKind::WalletUnusable, detail, ctx.now_ms());
             }

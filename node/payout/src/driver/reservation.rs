@@ -7,13 +7,14 @@ use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::PoolWallet;
-use crate::chain::slots::{Nonces, SlotHistory, TakenSlot};
+use crate::chain::slots::{ExplainedNonces, Nonces, SlotHistory, TakenSlot};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
 use crate::plan::{Planned, Planner, Rules};
 use crate::status::PayoutStep;
+use crate::wallet_start;
 
 impl PayoutDriver {
     /// Whether a payout is due, from the ledger alone: no daemon or wallet is bothered before.
@@ -26,12 +27,11 @@ impl PayoutDriver {
             return Err(Obstacle::OpenLimit(snapshot.open.len()));
         }
         self.check_retry()?;
-        let is_searching = !self.memory.suspicion.suspects().is_empty();
+        let is_searching = self.memory.suspicion.is_urgent();
         let wait_ms = snapshot.due_in_ms(settings, is_searching, self.ctx.now_ms());
         if wait_ms > 0 {
             return Err(Obstacle::NotDue(wait_ms));
         }
-        self.refresh_quarantine();
         self.check_candidates(&Rules::of(settings, snapshot, self.ctx.chain.coin.params()))
     }
 
@@ -43,6 +43,7 @@ impl PayoutDriver {
         self.check_due(snapshot)?;
         let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
         let tip = self.ctx.synced_tip(&self.alarms).await?;
+        wallet_start::record_missing(&self.ctx).await?;
         let payout_id = snapshot.next_payout_id;
         let mut slot = payout_id;
         if let Slots::Nonces(account) = self.ctx.chain.coin.slots() {
@@ -51,7 +52,7 @@ impl PayoutDriver {
                 return Ok(stop);
             }
         }
-        let wallet = self.ready_wallet(tip.topoheight).await?;
+        let wallet = self.trusted_wallet(tip.topoheight).await?;
         if let Some(stop) = self.check_spends(snapshot, &wallet).await? {
             return Ok(stop);
         }
@@ -111,8 +112,13 @@ impl PayoutDriver {
         snapshot: &LedgerSnapshot,
         slot: u64,
     ) -> Result<Option<PayoutStep>, Obstacle> {
-        let Some(explained) = snapshot.next_slot else {
-            return Ok(None);
+        let explained = match snapshot.next_slot {
+            Some(explained) => explained,
+            None => {
+                let start = wallet_start::find(&self.ctx).await?;
+                let accepted = self.ctx.read(|view| view.payout_unexplained_nonce())?;
+                ExplainedNonces::before_payouts(start.nonce).accepted_below(accepted)
+            }
         };
         let history = explained.history_of(slot);
         if let SlotHistory::Behind(obstacle) = history {
@@ -130,7 +136,7 @@ impl PayoutDriver {
     }
 
     /// Without nonces, only the wallet's history shows a payment that the ledger lacks. Each reservation
-    /// checks the history since the previous one.
+    /// checks the history since the previous one, and the first one since the start.
     async fn check_spends(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -145,12 +151,10 @@ impl PayoutDriver {
                 view.payout_unexplained_nonce()?,
             ))
         })?;
-        // Before the first payout, the wallet may have a past of its own.
-        let Some(newest) = newest else {
-            return Ok(None);
-        };
+        let start = wallet_start::find(&self.ctx).await?;
         let lag_max = self.ctx.config.wallet_lag_max;
-        let from = newest.reserved_height.saturating_sub(lag_max).max(accepted);
+        let checked = newest.map_or(0, |payout| payout.reserved_height.saturating_sub(lag_max));
+        let from = checked.max(start.topoheight).max(accepted);
         let mut spends = wallet.spends(from).await?;
         spends.retain(|spend| spend.topoheight >= from);
         spends.sort_by_key(|spend| spend.topoheight);
@@ -182,7 +186,6 @@ impl PayoutDriver {
     /// Fails when nobody may be paid now.
     fn check_candidates(&mut self, rules: &Rules) -> Result<(), Obstacle> {
         let found = self.planner().candidates(rules).map(drop);
-        self.refresh_quarantine();
         if found.is_err() {
             self.alarms.clear(AlarmKind::PoolFeesTooLow);
         }
@@ -198,7 +201,6 @@ impl PayoutDriver {
     ) -> Result<Planned, Obstacle> {
         let attempts = Claims::attempts(snapshot, &self.memory.defunct);
         let planned = self.planner().plan(rules, wallet, &attempts).await;
-        self.refresh_quarantine();
         match &planned {
             Err(obstacle @ Obstacle::PoolFeesTooLow { .. }) => {
                 let kind = AlarmKind::PoolFeesTooLow;
@@ -217,18 +219,6 @@ impl PayoutDriver {
         Planner {
             ctx: &self.ctx,
             suspicion: &mut self.memory.suspicion,
-        }
-    }
-
-    pub(super) fn refresh_quarantine(&mut self) {
-        self.memory.suspicion.refresh();
-        // The quarantine outlives the payout that led to it.
-        let alarms = self.alarms.scoped(0);
-        match self.memory.suspicion.left_out() {
-            Some((_, detail)) => {
-                alarms.raise(AlarmKind::PayeeQuarantined, detail, self.ctx.now_ms());
-            }
-            None => alarms.clear(AlarmKind::PayeeQuarantined),
         }
     }
 }

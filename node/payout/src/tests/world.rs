@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::MutexGuard;
 use prometheus::Registry;
-use raftpool_coin::payout::PayoutCoin;
+use raftpool_coin::payout::{PayoutCoin, Wallet};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::command::command::Body;
@@ -35,6 +35,8 @@ impl Clock for Stopped {
 pub(super) struct World {
     pub(super) ledger: Arc<MemoryCluster>,
     fake: Fake,
+    /// The restore height of the leader's wallet, and then of each peer's.
+    pub(super) restore_heights: Vec<u64>,
 }
 
 pub(super) struct Leader {
@@ -67,6 +69,7 @@ impl World {
         let world = Self {
             ledger: Arc::default(),
             fake: Fake::default(),
+            restore_heights: vec![0],
         };
         let settings = Settings {
             network: "devnet".into(),
@@ -161,10 +164,13 @@ impl World {
             retry_interval: Duration::ZERO,
             ..PayoutConfig::default()
         };
+        let wallet =
+            |height: &u64| -> Arc<dyn Wallet> { Arc::new(Fake(self.fake.0.clone(), *height)) };
+        let peers = Vec::from_iter(self.restore_heights[1..].iter().map(wallet));
         let coin = PayoutCoin {
             chain: Arc::new(self.fake.clone()),
-            wallet: Some(Arc::new(self.fake.clone())),
-            peer_wallets: Arc::new(Vec::new),
+            wallet: self.restore_heights.first().map(wallet),
+            peer_wallets: Arc::new(move || peers.clone()),
         };
         let parts = PayoutParts {
             cluster: self.cluster(),

@@ -51,9 +51,10 @@ pub struct Payee {
 }
 
 /// The fee level of a transaction. The wallet's automatic level is left out, as its fee is unpredictable.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Priority {
     /// The lowest fee that daemons accept.
+    #[default]
     Low = 1,
     /// About 4 times as much.
     Normal = 2,
@@ -107,6 +108,19 @@ pub struct Transfer {
     /// The fee that the sender paid.
     #[serde(rename = "fee")]
     pub fee_atomic: u64,
+    /// Whom it paid. Only the wallet that sent it knows that, and only until it is restored from its seed.
+    #[serde(default)]
+    pub destinations: Vec<Destination>,
+}
+
+/// One payment of a [`Transfer`], as its sender requested it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Destination {
+    /// The address or alias, which may be the wallet's own.
+    pub address: String,
+    /// What it received.
+    #[serde(rename = "amount")]
+    pub amount_atomic: u64,
 }
 
 /// The direction of a [`Transfer`].

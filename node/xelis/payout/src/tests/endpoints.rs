@@ -1,6 +1,6 @@
 //! The fake chain behind the traits, with a wallet, and a say for the test at every call.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -14,6 +14,7 @@ use raftpool_ledger::Clock;
 
 use super::chain::{FakeBlock, FakeChain, Tx};
 use super::fixtures::{TestClock, one, pool};
+use super::isolation::{Fault, Method, strike};
 use super::world::kill;
 
 /// What befalls one call.
@@ -232,7 +233,7 @@ fn describe(block: &FakeBlock, topoheight: u64) -> ChainBlock {
         height: block.height.unwrap_or(topoheight),
         miner: block.miner.clone(),
         difficulty: one(),
-        timestamp_ms: TestClock::default().now_ms() - u64::from(block.is_old),
+        timestamp_ms: TestClock::default().now_ms() - 61_000 * u64::from(block.is_old),
         ordered: Some(OrderedBlock {
             topoheight,
             miner_reward_atomic: block.reward,
@@ -247,6 +248,8 @@ pub(crate) struct WalletState {
     pub(crate) salt: u64,
     /// Payees it refuses.
     pub(crate) refuses: BTreeSet<String>,
+    /// Payees on whom it fails.
+    pub(super) faults: BTreeMap<String, (Method, Fault)>,
     /// Refuses whatever it shall build, with this kind of error.
     pub(crate) refuses_all: Option<&'static str>,
     /// What it can spend, if that is less than its balance; it refuses more as the official one does.
@@ -257,6 +260,13 @@ pub(crate) struct WalletState {
     pub(crate) behind: u64,
     /// Hidden from the balance.
     pub(crate) missing: u64,
+    /// The balance and nonce of a lost branch, which it reports until it rescans.
+    pub(crate) stale: Option<(u64, u64)>,
+    /// Its daemon is still on that branch, so a rescan does not help.
+    pub(crate) stays_stale: bool,
+    pub(crate) rescans: u32,
+    /// Its history lacks the transactions below this topoheight.
+    pub(crate) history_from: u64,
     /// Builds since the cache was cleared: never two without it.
     pub(crate) cached: u32,
     /// Spoils what it built.
@@ -276,9 +286,11 @@ pub(crate) struct FakeWallet {
 }
 
 fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTo {
+    let payee = Address::parse_payee(address, Network::Devnet).ok();
+    let plain = |payee: &Address| Address::from_key(*payee.public_key(), Network::Devnet).ok();
     SpentTo {
-        address: address.clone(),
-        data: None,
+        address: (payee.as_ref().and_then(plain)).map_or(address.clone(), |it| it.to_string()),
+        data: payee.and_then(|payee| payee.data_json()),
         amount_atomic: *amount_atomic,
     }
 }
@@ -337,12 +349,26 @@ impl Wallet for FakeWallet {
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
         self.call("balance", |state, chain| {
-            chain.balance().saturating_sub(state.missing)
+            let balance = state.stale.map_or(chain.balance(), |(balance, _)| balance);
+            balance.saturating_sub(state.missing)
+        })
+    }
+
+    fn nonce(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
+        self.call("wallet nonce", |state, chain| {
+            state.stale.map_or(chain.nonce(), |(_, nonce)| nonce)
+        })
+    }
+
+    fn rescan(&self, _: u64) -> BoxFuture<'_, Result<(), ChainError>> {
+        self.call("rescan", |state, _| {
+            state.rescans += 1;
+            state.stale = state.stale.filter(|_| state.stays_stale);
         })
     }
 
     fn spends(&self, from_nonce: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
-        self.call("spends", move |_, chain| {
+        self.call("spends", move |state, chain| {
             let positions = chain.blocks.iter().enumerate().rev();
             let executed = positions.flat_map(|(position, block)| {
                 let topoheight = position as u64;
@@ -356,7 +382,8 @@ impl Wallet for FakeWallet {
                 };
                 block.executed.iter().rev().map(spend)
             });
-            executed.filter(|spend| spend.nonce >= from_nonce).collect()
+            let known = executed.filter(|spend| spend.topoheight >= state.history_from);
+            known.filter(|spend| spend.nonce >= from_nonce).collect()
         })
     }
 
@@ -364,8 +391,12 @@ impl Wallet for FakeWallet {
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
-        self.call("estimate_fee", |state, _| {
+        let estimate = self.call("estimate_fee", |state, _| {
             fee(transfers.len()) + state.extra_fee
+        });
+        Box::pin(async move {
+            strike(&self.state, Method::Estimate, transfers).await?;
+            estimate.await
         })
     }
 
@@ -436,6 +467,9 @@ impl Wallet for FakeWallet {
             }
             Ok(built)
         });
-        Box::pin(async move { built.await? })
+        Box::pin(async move {
+            strike(&self.state, Method::Build, transfers).await?;
+            built.await?
+        })
     }
 }

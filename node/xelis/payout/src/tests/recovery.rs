@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
-use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AbandonPayout, Settings};
+use raftpool_ledger::command::{AbandonPayout, BeginAnew, Settings};
+use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::{Fate, WalletState, fee};
@@ -324,6 +324,10 @@ async fn a_lost_first_payout_is_found_although_the_scanner_has_passed_it() {
     lost.finish(&mut lost.driver()).await;
     lost.mine(100);
     restored.chain = lost.chain.clone();
+    restored.propose(Body::BeginAnew(BeginAnew {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+    }));
     let mut scanner = restored.scanner();
     for _ in 0..50 {
         scanner.step().await;

@@ -225,7 +225,8 @@ async fn whoever_dies_or_is_not_answered_around_a_sample_publishes_it_once() {
         Fault::UnknownLost,
     ] {
         let world = chain_with_fees();
-        world.ledger.fail_next(1, fault);
+        // The first proposal records the start of the wallet's history.
+        world.ledger.fail_next(2, fault);
         let step = world.scanner().step().await;
         assert!(matches!(step, ScanStep::Waiting(_)), "{fault:?}: {step:?}");
         finish(&world).await;

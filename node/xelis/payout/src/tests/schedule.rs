@@ -79,7 +79,7 @@ fn disturb(world: &World, random: &mut Random) -> bool {
         }
         26..32 => world.chain.lock().mempool.clear(),
         32..36 => world.chain.lock().try_later = 3,
-        36..40 | 85..95 => {
+        36..40 | 85..95 | 99..109 => {
             let salt = world.wallet.lock().salt;
             world.chain.lock().refused_salts.insert(salt);
         }
@@ -158,8 +158,8 @@ impl Pool {
                 kill();
             }
             match random.below(1000) {
-                0..40 => Fate::Fails,
-                40..80 => Fate::AnswerLost,
+                0..30 => Fate::Fails,
+                30..60 => Fate::AnswerLost,
                 _ => Fate::Works,
             }
         });

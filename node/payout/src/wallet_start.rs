@@ -1,0 +1,226 @@
+//! Where the pool's own history begins in its wallet: earlier spends belong to whoever used the wallet
+//! before, and the ledger must account for every later one (promise P3).
+//!
+//! The start is stored once. Until then, as in an old backup or during an upgrade, it is derived. The
+//! present is the start only for a ledger that cannot have lost a payout.
+
+use std::collections::BTreeMap;
+
+use raftpool_coin::payout::{ChainBlock, Slots};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::{RecordWalletHistory, command::Body};
+use raftpool_ledger::view::{LedgerView, WalletFunding, WalletHistory, WalletStart};
+use raftpool_ledger::{StateError, WALLET_VERSION};
+
+use crate::chain::slots::Nonces;
+use crate::chain::{Chain, Tip};
+use crate::context::Context;
+use crate::obstacle::Obstacle;
+
+/// How far the pool's clock may have been ahead of the timestamps of blocks.
+const CLOCK_MARGIN_MS: u64 = 60_000;
+/// A wallet that the pool adopts so soon after a restore may have been the lost cluster's already.
+const READOPTION_MS: u64 = 86_400_000;
+/// Timestamps need only exceed the median of so many blocks, so they may be out of order within them.
+const UNORDERED_BLOCKS: u64 = 60;
+
+/// What the ledger says about the start.
+struct Known {
+    history: WalletHistory,
+    /// The slot and height of the wallet's first payout.
+    first_payout: Option<WalletStart>,
+    /// For a restored ledger, the earliest time at which a lost cluster can have paid from the wallet.
+    lost_since_ms: Option<u64>,
+    must_reconcile: bool,
+    is_finalized: bool,
+}
+
+impl Known {
+    fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let history = view.wallet_history()?;
+        let (since_ms, must_reconcile) = (history.since_ms, view.must_reconcile_payouts()?);
+        let first_payout = view.stored_payout(history.first_payout_id)?;
+        let restore = view.in_coin(CoinId::DEFAULT, |view| view.beginning())?;
+        let restore = restore.filter(|it| since_ms <= it.time_ms.saturating_add(READOPTION_MS));
+        Ok(Self {
+            history,
+            first_payout: first_payout.map(|payout| WalletStart {
+                topoheight: payout.reserved_height,
+                nonce: payout.nonce,
+            }),
+            lost_since_ms: restore
+                .map(|restore| restore.kept_until_ms.min(since_ms))
+                .or(must_reconcile.then_some(since_ms)),
+            must_reconcile,
+            is_finalized: view.finalized_version()?.version >= WALLET_VERSION,
+        })
+    }
+
+    fn is_complete(&self, chain: &Chain) -> bool {
+        self.history.start.is_some() && (self.history.funding.is_some() || !chain.has_outputs())
+    }
+}
+
+/// The first topoheight and nonce that belong to the pool. Nothing is proposed.
+pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, Obstacle> {
+    let known = ctx.read(Known::read)?;
+    if let Some(start) = known.history.start.or(known.first_payout) {
+        return Ok(start);
+    }
+    let tip = ctx.chain.believed_tip().await?;
+    let Some(since_ms) = known.lost_since_ms else {
+        return present(&ctx.chain, &tip).await;
+    };
+    match at_time(&ctx.chain, &tip, since_ms.saturating_sub(CLOCK_MARGIN_MS)).await {
+        // A reconciliation on a node with a wallet has found no payout.
+        Err(Obstacle::NoWallet) if !known.must_reconcile => present(&ctx.chain, &tip).await,
+        start => start,
+    }
+}
+
+/// Stores what the ledger lacks of the start and the funding, once the command version allows it.
+pub(crate) async fn record_missing(ctx: &Context) -> Result<(), Obstacle> {
+    let known = ctx.read(Known::read)?;
+    match known.is_finalized && !known.is_complete(&ctx.chain) {
+        true => record(ctx).await,
+        false => Ok(()),
+    }
+}
+
+/// The same, and until the first payout it also corrects the funding: a reorganization may have undone
+/// it, or a wallet with a longer history may have become available.
+pub(crate) async fn refresh(ctx: &Context) -> Result<(), Obstacle> {
+    let known = ctx.read(Known::read)?;
+    let may_change = known.first_payout.is_none() && ctx.chain.has_outputs();
+    match known.is_finalized && (may_change || !known.is_complete(&ctx.chain)) {
+        true => record(ctx).await,
+        false => Ok(()),
+    }
+}
+
+async fn record(ctx: &Context) -> Result<(), Obstacle> {
+    ctx.linearize().await?;
+    let stored = ctx.read(|view| view.wallet_history())?;
+    let command = RecordWalletHistory {
+        pool_address: ctx.chain.pool().to_owned(),
+        start: match stored.start {
+            Some(_) => None,
+            None => Some(find(ctx).await?),
+        },
+        funding: match ctx.chain.has_outputs() {
+            true => new_funding(ctx, stored.funding).await?,
+            false => None,
+        },
+    };
+    if command.start.is_some() || command.funding.is_some() {
+        let body = Body::RecordWalletHistory(command);
+        ctx.commit("record_wallet_history", body).await?;
+    }
+    Ok(())
+}
+
+/// The oldest funds of any wallet, unless the stored ones are as old and still on the chain.
+async fn new_funding(
+    ctx: &Context,
+    stored: Option<WalletFunding>,
+) -> Result<Option<WalletFunding>, Obstacle> {
+    let Some((tx_hash, topoheight)) = ctx.chain.oldest_output().await else {
+        return Ok(None);
+    };
+    if let Some(stored) = stored.filter(|stored| stored.topoheight <= topoheight)
+        && let Ok(hash) = <[u8; 32]>::try_from(stored.tx_hash)
+        && (hash == tx_hash || ctx.chain.execution(hash).await?.is_some())
+    {
+        return Ok(None);
+    }
+    Ok(Some(WalletFunding {
+        tx_hash: tx_hash.to_vec(),
+        topoheight,
+    }))
+}
+
+async fn present(chain: &Chain, tip: &Tip) -> Result<WalletStart, Obstacle> {
+    Ok(WalletStart {
+        topoheight: tip.topoheight.saturating_add(1),
+        nonce: match chain.coin.slots() {
+            Slots::Nonces(account) => Nonces::read(account).await?.free_slot()?,
+            Slots::Outputs(_) => 0,
+        },
+    })
+}
+
+async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, Obstacle> {
+    let next_nonce = match chain.coin.slots() {
+        Slots::Nonces(account) => Some(Nonces::read(account).await?.top),
+        Slots::Outputs(_) => None,
+    };
+    if next_nonce == Some(0) {
+        // The account has never spent anything, so no old block is needed.
+        return Ok(WalletStart::default());
+    }
+    let topoheight = first_block_since(chain, tip, time_ms).await?;
+    let nonce = match next_nonce {
+        Some(next_nonce) => first_nonce_since(chain, topoheight, next_nonce).await?,
+        None => 0,
+    };
+    Ok(WalletStart { topoheight, nonce })
+}
+
+/// The topoheight of the first block with this timestamp or a later one, or that of the next block.
+async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64, Obstacle> {
+    let blocks = |first, last| async move {
+        let blocks = chain.daemons.ordered_blocks(first, last).await;
+        blocks.map_err(Obstacle::daemon("ordered blocks"))
+    };
+    let is_since = |block: &ChainBlock| block.timestamp_ms >= time_ms;
+    let lowest = tip.pruned_topoheight.unwrap_or(0);
+    let (mut low, mut high) = (lowest, tip.topoheight.saturating_add(1));
+    while low < high {
+        let middle = low + (high - low) / 2;
+        match blocks(middle, middle).await?.iter().all(is_since) {
+            true => high = middle,
+            false => low = middle + 1,
+        }
+    }
+    let first = low.saturating_sub(UNORDERED_BLOCKS).max(lowest);
+    if first < low {
+        let earlier = blocks(first, low - 1).await?.iter().position(is_since);
+        low = earlier.map_or(low, |position| first + position as u64);
+    }
+    if low == lowest && lowest > 0 {
+        return Err(Obstacle::Pruned {
+            pruned: lowest,
+            detail: "cannot tell the pool's payouts from the wallet's earlier transactions; use a \
+                     daemon that has the blocks since the pool was created"
+                .to_owned(),
+        });
+    }
+    Ok(low)
+}
+
+/// Walks back from the account's next nonce. A gap is an error, because the start is stored permanently.
+async fn first_nonce_since(chain: &Chain, topoheight: u64, next: u64) -> Result<u64, Obstacle> {
+    let wallet = chain.wallet.as_ref().ok_or(Obstacle::NoWallet)?;
+    let found = wallet.address().await;
+    let found = found.map_err(Obstacle::wallet("address"))?;
+    if found != chain.pool() {
+        let wanted = chain.pool().to_owned();
+        return Err(Obstacle::WalletAddress { found, wanted });
+    }
+    let spends = wallet.spends(0).await;
+    let spends = spends.map_err(Obstacle::wallet("history"))?;
+    let executed_at = BTreeMap::from_iter(spends.iter().map(|it| (it.nonce, it.topoheight)));
+    for nonce in (0..next).rev() {
+        match executed_at.get(&nonce) {
+            Some(at) if *at < topoheight => return Ok(nonce + 1),
+            Some(_) => {}
+            None => {
+                return Err(Obstacle::WalletHistory(format!(
+                    "nonce {nonce} was used, but the wallet's history has no matching transaction: \
+                     rescan the wallet, then try again"
+                )));
+            }
+        }
+    }
+    Ok(0)
+}

@@ -1,0 +1,287 @@
+//! Whether a wallet agrees with the ledger, so that its balance and history can be used (promises P3
+//! and P4).
+//!
+//! On a chain of outputs, a wallet knows only what happened from its restore height on. It scans without
+//! gaps, so the oldest and newest entries of the ledger stand for all of them.
+//!
+//! On a chain of accounts, the balance comes from the daemon and needs no history. But a wallet reads it
+//! again only when a new block concerns the account, so a reorganization leaves it stale. The wallet is
+//! then made to rescan.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use raftpool_coin::payout::{
+    ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError,
+};
+use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};
+use raftpool_ledger::{StateError, WALLET_VERSION};
+use tokio::time::Instant;
+
+use crate::context::Context;
+use crate::obstacle::Obstacle;
+
+/// Payouts or blocks that are searched at each end of the ledger.
+const SEARCHED: usize = 16;
+/// Time until a wallet whose nonce is still wrong is made to rescan again.
+const RESCAN_RETRY: Duration = Duration::from_secs(300);
+
+/// The newest rescan of each wallet, by its name. A node that has lost this requests another one.
+#[derive(Default)]
+pub(crate) struct Rescans(Mutex<HashMap<String, Rescan>>);
+
+struct Rescan {
+    /// What it has dealt with and is still so.
+    signs: Vec<Sign>,
+    requested_at: Instant,
+}
+
+/// A reason to suspect a stale balance.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sign {
+    /// A block of the pool is not part of the chain. It counts again when the ledger has orphaned it,
+    /// because the wallet's daemon may have learned of it later than this node's.
+    LostBlock { hash: [u8; 32], is_orphaned: bool },
+    /// The wallet's next nonce is this, and the chain's is another.
+    Nonce(u64),
+}
+
+/// Checks a wallet that is the pool's and in step with the chain.
+///
+/// # Errors
+/// [`Obstacle::WalletHistory`] if it disagrees with the ledger or the chain, and
+/// [`Obstacle::WalletRescanning`] while it corrects itself.
+pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacle> {
+    let checked = match ctx.chain.coin.slots() {
+        Slots::Nonces(account) => check_balance(ctx, wallet, account).await,
+        Slots::Outputs(_) => check_history(ctx, wallet).await,
+    };
+    let own_name = ctx.chain.wallet.as_ref().map(|own| own.name());
+    match checked {
+        // Until the upgrade is finalized, a peer may run a release without these requests.
+        Err(Obstacle::Wallet { .. })
+            if own_name != Some(wallet.name())
+                && ctx.read(|view| view.finalized_version())?.version < WALLET_VERSION =>
+        {
+            Ok(())
+        }
+        checked => checked,
+    }
+}
+
+async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacle> {
+    let mut entries = ctx.read(expected_entries)?;
+    let scanned = call(ctx, "topoheight", wallet.topoheight()).await?;
+    entries.retain(|entry| entry.topoheight <= scanned);
+    entries.sort_by_key(|entry| (entry.topoheight, entry.hash));
+    entries.dedup();
+    for entry in entries {
+        if call(ctx, "history", wallet.knows(entry)).await? {
+            continue;
+        }
+        // The funding may be recorded before it is stable, so the chain has the last word.
+        let Some(topoheight) = position_of(ctx, entry).await? else {
+            continue;
+        };
+        let moved = HistoryEntry {
+            topoheight,
+            ..entry
+        };
+        if moved != entry
+            && (topoheight > scanned || call(ctx, "history", wallet.knows(moved)).await?)
+        {
+            continue;
+        }
+        let what = match entry.kind {
+            EntryKind::Spend => "payout transaction",
+            EntryKind::Reward => "block",
+            EntryKind::Income => "funding transaction",
+        };
+        return Err(Obstacle::WalletHistory(format!(
+            "{} lacks the pool's {what} {} at {} {topoheight}, so its balance and history are \
+             wrong: restore it from its seed with a restore height before its first transaction",
+            wallet.name(),
+            hex::encode(entry.hash),
+            ctx.chain.coin.position_name()
+        )));
+    }
+    Ok(())
+}
+
+/// The funding, and the first and newest confirmed payout and settled block of the current wallet.
+fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateError> {
+    let wallet = view.wallet_history()?;
+    let funding = wallet.funding.as_ref().and_then(|funding| {
+        Some(HistoryEntry {
+            kind: EntryKind::Income,
+            hash: funding.tx_hash.as_slice().try_into().ok()?,
+            topoheight: funding.topoheight,
+        })
+    });
+    let ids = wallet.first_payout_id..view.next_payout_id()?;
+    let settled = |block: &Block| match block.status {
+        BlockStatus::Settled { topoheight, .. } if block.number >= wallet.first_block_number => {
+            Some(reward(block.hash, topoheight))
+        }
+        _ => None,
+    };
+    let after_first = wallet.first_block_number + SEARCHED as u64;
+    let first_blocks = view.blocks(Some(after_first), SEARCHED)?;
+    let mut first_block = first_blocks.iter().rev().find_map(settled);
+    if let Some(start) = wallet.start.filter(|_| first_block.is_none()) {
+        // After a restore, the scanner finds the blocks that the backup lacks.
+        let strays = view.stray_blocks()?.into_iter();
+        let strays = strays.filter(|stray| stray.topoheight >= start.topoheight);
+        let first = strays.min_by_key(|stray| stray.topoheight);
+        first_block = first.map(|stray| reward(stray.hash, stray.topoheight));
+    }
+    let entries = [
+        funding,
+        first_confirmed(view, ids.clone())?,
+        first_confirmed(view, ids.rev())?,
+        first_block,
+        view.blocks(None, SEARCHED)?.iter().find_map(settled),
+    ];
+    Ok(entries.into_iter().flatten().collect())
+}
+
+fn reward(hash: [u8; 32], topoheight: u64) -> HistoryEntry {
+    HistoryEntry {
+        kind: EntryKind::Reward,
+        hash,
+        topoheight,
+    }
+}
+
+fn first_confirmed(
+    view: &LedgerView<'_>,
+    ids: impl Iterator<Item = u64>,
+) -> Result<Option<HistoryEntry>, StateError> {
+    for id in ids.take(SEARCHED) {
+        if let Some(PayoutStatus::Confirmed {
+            tx_hash,
+            topoheight,
+            ..
+        }) = view.stored_payout(id)?.map(|payout| payout.status)
+        {
+            return Ok(Some(HistoryEntry {
+                kind: EntryKind::Spend,
+                hash: tx_hash,
+                topoheight,
+            }));
+        }
+    }
+    Ok(None)
+}
+
+/// Where the daemons have an entry; none if it is not on the chain.
+async fn position_of(ctx: &Context, entry: HistoryEntry) -> Result<Option<u64>, Obstacle> {
+    if entry.kind != EntryKind::Reward {
+        let execution = ctx.chain.execution(entry.hash).await?;
+        return Ok(execution.map(|execution| execution.topoheight));
+    }
+    let block = ctx.chain.block(entry.hash).await?;
+    let ours = block.filter(|block| block.miner == ctx.chain.pool());
+    Ok(ours.and_then(|block| Some(block.ordered?.topoheight)))
+}
+
+async fn check_balance(
+    ctx: &Context,
+    wallet: &dyn Wallet,
+    account: &dyn NonceSource,
+) -> Result<(), Obstacle> {
+    let mut signs = lost_blocks(ctx).await?;
+    let nonce = call(ctx, "nonce", wallet.nonce()).await?;
+    let top = account.nonce().await.map_err(Obstacle::daemon("nonce"))?;
+    let mut wrong_nonce = nonce.filter(|nonce| *nonce != top);
+    if let Some(nonce) = wrong_nonce.filter(|nonce| *nonce < top) {
+        // The wallet may be a few blocks behind an execution, but not behind a stable one.
+        let stable = account.stable_nonce().await;
+        let stable = stable.map_err(Obstacle::daemon("stable nonce"))?;
+        wrong_nonce = (nonce < stable).then_some(nonce);
+    }
+    signs.extend(wrong_nonce.map(Sign::Nonce));
+    let (name, rescans) = (wallet.name(), &ctx.chain.rescans);
+    if rescans.is_due(&name, &signs) {
+        let stable_topoheight = ctx.chain.believed_tip().await?.stable_topoheight;
+        let scanned = call(ctx, "topoheight", wallet.topoheight()).await?;
+        call(ctx, "rescan", wallet.rescan(stable_topoheight.min(scanned))).await?;
+        tracing::warn!(wallet = name, "wallet may be stale; rescanning it");
+        rescans.note(name, signs);
+        return Err(Obstacle::WalletRescanning);
+    }
+    // A wallet begins a rescan a moment after it has responded. From then on it is behind until it is done.
+    if rescans.was_requested_within(&name, ctx.config.sighting_gap) {
+        return Err(Obstacle::WalletRescanning);
+    }
+    wrong_nonce.map_or(Ok(()), |nonce| {
+        Err(Obstacle::WalletHistory(format!(
+            "the next nonce of {name} is {nonce} even after a rescan, but the chain's is {top}, so \
+             its balance is wrong: check that its daemon is on the same chain, and restart it"
+        )))
+    })
+}
+
+/// The lost blocks since the newest settled one, whose reward has made the wallet read its balance.
+async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
+    let (blocks, wallet) =
+        ctx.read(|view| Ok((view.blocks(None, SEARCHED)?, view.wallet_history()?)))?;
+    let mut signs = Vec::new();
+    for block in blocks {
+        let is_orphaned = match block.status {
+            _ if block.number < wallet.first_block_number => break,
+            BlockStatus::Settled { .. } => break,
+            BlockStatus::Orphaned { .. } => true,
+            BlockStatus::Maturing => false,
+        };
+        // A block that the daemon does not know may still be on its way there.
+        let is_unordered = |seen: ChainBlock| seen.ordered.is_none();
+        if is_orphaned || ctx.chain.block(block.hash).await?.is_some_and(is_unordered) {
+            let hash = block.hash;
+            signs.push(Sign::LostBlock { hash, is_orphaned });
+        }
+    }
+    Ok(signs)
+}
+
+impl Rescans {
+    /// Also forgets the signs that are gone, so that they count when they return.
+    fn is_due(&self, wallet: &str, signs: &[Sign]) -> bool {
+        let mut rescans = self.0.lock();
+        let Some(last) = rescans.get_mut(wallet) else {
+            return !signs.is_empty();
+        };
+        let may_retry = last.requested_at.elapsed() >= RESCAN_RETRY;
+        let is_retried = |sign: &Sign| may_retry && matches!(sign, Sign::Nonce(_));
+        last.signs
+            .retain(|sign| signs.contains(sign) && !is_retried(sign));
+        signs.iter().any(|sign| !last.signs.contains(sign))
+    }
+
+    fn note(&self, wallet: String, signs: Vec<Sign>) {
+        let rescan = Rescan {
+            signs,
+            requested_at: Instant::now(),
+        };
+        self.0.lock().insert(wallet, rescan);
+    }
+
+    fn was_requested_within(&self, wallet: &str, time: Duration) -> bool {
+        let rescans = self.0.lock();
+        let last = rescans.get(wallet);
+        last.is_some_and(|last| last.requested_at.elapsed() < time)
+    }
+}
+
+/// A wallet call with the deadline of those that build nothing.
+async fn call<T>(
+    ctx: &Context,
+    what: &'static str,
+    request: impl Future<Output = Result<T, WalletError>>,
+) -> Result<T, Obstacle> {
+    match tokio::time::timeout(ctx.config.wallet_patience, request).await {
+        Ok(response) => response.map_err(Obstacle::wallet(what)),
+        Err(elapsed) => Err(Obstacle::wallet(what)(elapsed)),
+    }
+}
