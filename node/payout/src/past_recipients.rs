@@ -6,6 +6,15 @@ use std::collections::BTreeMap;
 use crate::context::Context;
 use crate::obstacle::Obstacle;
 
+/// What the wallet sent before the pool's first payout.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PastPayments {
+    /// The known transfers, by recipient.
+    pub recipients: Vec<PastRecipient>,
+    /// The number of transactions whose recipients the wallet does not know.
+    pub unexplained_transactions: u64,
+}
+
 /// What the wallet sent to one recipient.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PastRecipient {
@@ -22,8 +31,9 @@ pub struct PastRecipient {
 }
 
 /// Reads the history of this node's own wallet; peers do not serve theirs.
-pub(crate) async fn past_recipients(ctx: &Context) -> Result<Vec<PastRecipient>, Obstacle> {
-    let first_payout = ctx.read(|view| view.stored_payout(1))?;
+pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, Obstacle> {
+    let first_payout =
+        ctx.read(|view| view.stored_payout(view.wallet_history()?.first_payout_id))?;
     let wallet = ctx.chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
     let tip = ctx.chain.believed_tip().await?;
     let ready = crate::chain::PoolWallet::new(ctx.chain.clone(), wallet.clone());
@@ -38,7 +48,10 @@ pub(crate) async fn past_recipients(ctx: &Context) -> Result<Vec<PastRecipient>,
     }
     spends.sort_by_key(|spend| (spend.nonce, spend.topoheight));
     let mut recipients = BTreeMap::<_, PastRecipient>::new();
+    let mut unexplained_transactions = 0;
     for spend in spends {
+        unexplained_transactions +=
+            u64::from(spend.transfers.is_empty() && spend.amount_atomic > 0);
         for transfer in spend.transfers {
             let recipient = recipients
                 .entry((transfer.address, transfer.data))
@@ -53,5 +66,8 @@ pub(crate) async fn past_recipients(ctx: &Context) -> Result<Vec<PastRecipient>,
         data,
         ..recipient
     };
-    Ok(recipients.into_iter().map(named).collect())
+    Ok(PastPayments {
+        recipients: recipients.into_iter().map(named).collect(),
+        unexplained_transactions,
+    })
 }

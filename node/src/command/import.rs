@@ -90,7 +90,7 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
     let coin = client.coin();
     let target = Target::new(config.coin(Some(&coin.name))?)?;
     let balances = read(args, coin, &target)
-        .and_then(|rows| rows::validate(rows, &target, &args.exclude))
+        .and_then(|rows| rows::validate(rows, &target, &args.exclude, args.undo))
         .with_context(|| format!("nothing was imported from {}", args.file.display()))?;
     let mut plan = Plan::new(args.undo, coin.clone());
     for batch in balances.chunks(IMPORTED_MAX) {

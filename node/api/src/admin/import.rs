@@ -89,7 +89,7 @@ async fn wallet(State(admin): State<Admin>) -> Answer<Json<ImportWallet>> {
     let surplus_atomic = u128::try_from(surplus.map_err(unchecked)?).unwrap_or(0);
     Ok(Json(ImportWallet {
         surplus_atomic: Decimal(surplus_atomic),
-        recipients: admin.payouts.past_recipients().await.map_err(unchecked)?,
+        history: admin.payouts.past_recipients().await.map_err(unchecked)?,
     }))
 }
 

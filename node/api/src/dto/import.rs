@@ -56,8 +56,19 @@ pub struct OpeningBalances {
 pub struct ImportWallet {
     /// What the wallet holds beyond the ledger's accounts, in atomic units; 0 if it holds less.
     pub surplus_atomic: Decimal,
-    /// What the wallet sent before this pool's first payout, by recipient.
+    /// What the wallet sent before this pool's first payout.
+    #[serde(flatten)]
+    pub history: PastPayments,
+}
+
+/// What the wallet sent before this pool's first payout.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct PastPayments {
+    /// The known transfers, by recipient.
     pub recipients: Vec<PastRecipient>,
+    /// The number of transactions whose recipients the wallet does not know.
+    #[serde(default)]
+    pub unexplained_transactions: u64,
 }
 
 /// What the wallet sent to one recipient.

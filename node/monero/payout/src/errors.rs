@@ -15,8 +15,26 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
             _ => WalletErrorKind::Other,
         },
     };
-    let message = error.to_string();
+    let message = match signing_obstacle(&error) {
+        Some((cause, remedy)) => format!("{} {cause}: {remedy}", error.endpoint),
+        None => error.to_string(),
+    };
     WalletError { kind, message }
+}
+
+/// The cause and the remedy, if a wallet's error means that it can never sign a payout.
+pub fn signing_obstacle(error: &ChainError) -> Option<(&'static str, &'static str)> {
+    match error.code()? {
+        code::DENIED => Some((
+            "runs with --restricted-rpc and cannot sign payouts",
+            "restart monero-wallet-rpc without that option",
+        )),
+        code::WATCH_ONLY => Some((
+            "is view-only and cannot sign payouts",
+            "restore the pool's wallet from its seed",
+        )),
+        _ => None,
+    }
 }
 
 /// A failure that is neither a payee's fault nor a reason to make a payout smaller.

@@ -4,6 +4,7 @@ use raftpool_monero_chain::daemon::Info;
 use raftpool_monero_chain::daemon_set::{Health, MemberStatus};
 use raftpool_monero_chain::wallet::code::NOT_OPEN;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
+use raftpool_monero_payout::signing_obstacle;
 
 use super::config;
 use crate::config::{CoinConfig, ConfigError};
@@ -99,9 +100,17 @@ async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Fin
     let (name, address) = (client.name(), client.address().await?);
     if address != *pool {
         let seen = format!("the wallet at {name} has address {address}, which is not the pool's");
-        let advice = "open the pool's wallet, or restore it from its seed; the pool's address \
-                      cannot change once the coin is added";
+        let advice = "open the pool's wallet, or restore it from its seed; to use another \
+                      wallet, see `raftpool pool move-wallet --help`";
         return Ok(Finding::problem("wallet", seen, advice));
+    }
+    client.check_can_sign().await?;
+    client.view_key().await?;
+    client.unspent_outputs().await?;
+    if let Err(error) = refresh(client).await {
+        let advice = "check the wallet's --daemon-address and --daemon-login, and that its version \
+                      is as new as the daemon's";
+        return Ok(Finding::problem("wallet", error.to_string(), advice));
     }
     let currency = raftpool_monero_chain::coin().params.currency;
     let balance = client.balance().await?;
@@ -123,7 +132,18 @@ async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Fin
     })
 }
 
+/// A wallet's first call to a restarted daemon fails.
+async fn refresh(client: &Wallet) -> Result<(), ChainError> {
+    match client.refresh().await {
+        Err(error) if error.code().is_some() => client.refresh().await,
+        result => result,
+    }
+}
+
 fn unusable_wallet(error: &ChainError) -> Finding {
+    if let Some((cause, remedy)) = signing_obstacle(error) {
+        return Finding::problem("wallet", format!("{} {cause}", error.endpoint), remedy);
+    }
     let advice = match error.code() {
         Some(NOT_OPEN) => "start monero-wallet-rpc with --wallet-file and the pool's wallet",
         _ => {

@@ -10,6 +10,7 @@ use super::Decision;
 use super::rows::{Balance, listed};
 use crate::coins::Recipient;
 use crate::pool_coin::PoolCoin;
+use crate::words::counted;
 
 /// A pool pays a balance less its withdrawal fee, which is assumed to be at most 2 % or 0.01 coins.
 const FEE_DIVISOR: u128 = 50;
@@ -28,6 +29,8 @@ pub(super) struct Plan {
     /// Balances that the wallet may have paid, and their sum.
     suspects: Vec<String>,
     suspect_atomic: u128,
+    /// The wallet's transactions that cannot be compared with the balances.
+    unexplained_transactions: u64,
     pool_threshold_atomic: u128,
     /// None if the wallet was not checked.
     surplus_atomic: Option<u128>,
@@ -73,8 +76,9 @@ impl Plan {
         decision: Option<Decision>,
     ) {
         self.surplus_atomic = Some(wallet.surplus_atomic.0);
+        self.unexplained_transactions = wallet.history.unexplained_transactions;
         let coin = &self.coin;
-        let recipients = wallet.recipients.iter().map(|sent| {
+        let recipients = wallet.history.recipients.iter().map(|sent| {
             let (address, data) = (sent.address.clone(), sent.data.clone());
             (Recipient { address, data }, sent)
         });
@@ -132,6 +136,13 @@ impl Plan {
         }
         if let Some(surplus_atomic) = self.surplus_atomic {
             line("Unassigned in wallet", coin.amount(surplus_atomic));
+        }
+        if self.unexplained_transactions > 0 {
+            let transactions = counted(self.unexplained_transactions, "transaction");
+            let value = format!(
+                "unavailable for {transactions}, whose payees only the sending wallet knows"
+            );
+            line("Already-paid check", value);
         }
         if !self.suspects.is_empty() {
             let (amount, suspects) = (coin.amount(self.suspect_atomic), listed(&self.suspects));

@@ -1,0 +1,72 @@
+//! Whom an outgoing transaction paid, as far as the wallet knows.
+
+use raftpool_coin::payout::SpentTo;
+use raftpool_monero_chain::wallet::Transfer;
+use raftpool_monero_chain::{Address, Network};
+
+/// The total that a transaction sent to others, and its transfers if they are all known.
+///
+/// The wallet that sent a transaction counts a transfer to itself as sent, unless it paid nobody else.
+/// Every other wallet counts it as change, and so does the ledger.
+pub(crate) fn sent_to_others(
+    transfer: &Transfer,
+    pool: &Address,
+    network: Network,
+) -> (u64, Vec<SpentTo>) {
+    let unknown = (transfer.amount_atomic, Vec::new());
+    let (mut others, mut others_atomic, mut all_atomic) = (Vec::new(), 0_u64, 0_u64);
+    for destination in &transfer.destinations {
+        let Ok(address) = Address::parse(&destination.address, network) else {
+            return unknown;
+        };
+        let amount_atomic = destination.amount_atomic;
+        all_atomic = all_atomic.saturating_add(amount_atomic);
+        if !address.has_keys_of(pool) {
+            others_atomic = others_atomic.saturating_add(amount_atomic);
+            others.push(SpentTo {
+                address: address.to_string(),
+                data: None,
+                amount_atomic,
+            });
+        }
+    }
+    match [all_atomic, others_atomic].contains(&transfer.amount_atomic) {
+        true => (others_atomic, others),
+        false => unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_monero_chain::regtest::{address, integrated_address};
+    use serde_json::json;
+
+    use super::*;
+
+    /// The total and the known amounts of a transaction of `address(0)`.
+    fn sent(amount: u64, destinations: &[(&str, u64)]) -> (u64, Vec<u64>) {
+        let destinations = destinations.iter();
+        let destinations =
+            destinations.map(|(to, amount)| json!({"address": to, "amount": amount}));
+        let transfer = json!({
+            "txid": "ab".repeat(32), "type": "out", "height": 1, "amount": amount, "fee": 1,
+            "destinations": Vec::from_iter(destinations),
+        });
+        let transfer = serde_json::from_value(transfer).unwrap();
+        let (total, transfers) = sent_to_others(&transfer, &address(0), Network::Regtest);
+        (total, transfers.iter().map(|to| to.amount_atomic).collect())
+    }
+
+    #[test]
+    fn transfers_to_the_pool_are_change_and_incomplete_destinations_are_ignored() {
+        let addresses = [address(0), integrated_address(&address(0), 7), address(1)];
+        let [pool, integrated, miner] = addresses.each_ref().map(Address::as_str);
+        assert_eq!(sent(5, &[(miner, 5)]), (5, vec![5]));
+        assert_eq!(sent(12, &[(miner, 5), (pool, 7)]), (5, vec![5]));
+        assert_eq!(sent(12, &[(integrated, 7), (miner, 5)]), (5, vec![5]));
+        assert_eq!(sent(0, &[(pool, 7)]), (0, vec![]));
+        assert_eq!(sent(5, &[]), (5, vec![]));
+        assert_eq!(sent(9, &[(miner, 5)]), (9, vec![]));
+        assert_eq!(sent(9, &[(miner, 5), ("donate.example", 4)]), (9, vec![]));
+    }
+}

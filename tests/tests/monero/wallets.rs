@@ -1,0 +1,186 @@
+//! A pool that takes over another pool's wallet, and wallets that can never pay.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
+use raftpool_monero_chain::{Address, COINBASE_LOCK_BLOCKS};
+use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
+use raftpool_tests::command::{holds, run};
+use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::wait;
+use serde_json::Value;
+
+use super::world::COIN;
+
+const TENTH_ATOMIC: u64 = 100_000_000_000;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() -> Result<()> {
+    let directory = tempfile::tempdir()?;
+    let path = |name: &str| directory.path().join(name);
+    let daemon = RegtestDaemon::start(&path("daemon")).await?;
+    let mut wallet = RegtestWallet::start(&path("wallet"), &daemon).await?;
+    let (seed, paths) = (wallet.seed().await?, ["restored", "view"].map(path));
+    let (restored, view_only, pool) = tokio::try_join!(
+        async { Ok(RegtestWallet::restore(&paths[0], &daemon, &seed).await?) },
+        async { Ok(wallet.view_only(&paths[1], &daemon).await?) },
+        async {
+            let others = regtest::address(0);
+            let before = regtest::BLOCKS_BEFORE_MINING;
+            daemon.generate(before, &others).await?;
+            daemon.generate(2, wallet.address()).await?;
+            daemon.generate(COINBASE_LOCK_BLOCKS, &others).await?;
+            Pool::start(PoolOptions::default()).await
+        },
+    )?;
+    let mut setup = Setup::new(pool, &daemon)?;
+    let paid = regtest::address(1);
+    send(&daemon, &wallet, &paid).await?;
+
+    let file = path("balances.csv");
+    let unpaid = regtest::address(2);
+    let rows = format!("address,amount,paid\n{paid},0.1,0\n{unpaid},0.1,0\n");
+    std::fs::write(&file, rows)?;
+    setup.run_with(&restored).await?;
+    let preview = setup.preview_import(&file).await?;
+    holds(&preview, "unavailable for 1 transaction")?;
+
+    setup.run_with(&wallet).await?;
+    let preview = setup.preview_import(&file).await?;
+    holds(&preview, "Possibly already paid   0.100000000000 XMR")?;
+    holds(&preview, &format!("{paid}: balance"))?;
+    ensure!(!preview.contains("unavailable"), "{preview}");
+    ensure!(setup.wallet_finding()?["severity"] == "fine");
+    setup.check_reports(&paid)?;
+    setup.check_reconciliation(&daemon, &wallet).await?;
+
+    wallet.restrict().await?;
+    setup.check_named(&wallet, "--restricted-rpc").await?;
+    setup.check_named(&view_only, "view-only").await
+}
+
+/// Has the wallet itself pay 0.1 XMR to the payee and 0.2 XMR to itself, and makes that stable.
+async fn send(daemon: &RegtestDaemon, wallet: &RegtestWallet, payee: &Address) -> Result<()> {
+    wallet.client().refresh().await?;
+    let payees = [(payee, TENTH_ATOMIC), (wallet.address(), 2 * TENTH_ATOMIC)];
+    daemon
+        .wait_until_relayed(wallet.send(&payees).await?)
+        .await?;
+    let others = regtest::address(0);
+    daemon
+        .generate(PAYOUT_STABILITY_BLOCKS + 1, &others)
+        .await?;
+    Ok(wallet.client().refresh().await?)
+}
+
+/// A single node, and its configuration without a Monero wallet.
+struct Setup {
+    pool: Pool,
+    configuration: String,
+}
+
+impl Setup {
+    fn new(pool: Pool, daemon: &RegtestDaemon) -> Result<Self> {
+        let (file, login) = (pool.node.config_file(), daemon.login());
+        std::fs::write(file.with_file_name("monerod-password"), &login.password)?;
+        let configuration = format!(
+            "{}\n[coins.monero.daemon]\nurls = [\"{}\"]\n\
+             [coins.monero.options]\nrandomx_mode = \"light\"\ndaemon_username = \"{}\"\n\
+             daemon_password_file = \"monerod-password\"\n\
+             [coins.monero.stratum]\nlisten = [\"127.0.0.1:0\"]\nverifier_threads = 1\n\
+             [coins.monero.payout]\nstep_interval_ms = 500\n",
+            std::fs::read_to_string(&file)?,
+            daemon.url(),
+            login.username,
+        );
+        Ok(Self {
+            pool,
+            configuration,
+        })
+    }
+
+    /// Restarts the node with this wallet.
+    async fn run_with(&mut self, wallet: &RegtestWallet) -> Result<()> {
+        ensure!(self.pool.stop_node().await, "the node did not stop cleanly");
+        let (file, login) = (self.pool.node.config_file(), wallet.login());
+        std::fs::write(file.with_file_name("monero-password"), &login.password)?;
+        let text = format!(
+            "{}[coins.monero.pool]\nnetwork = \"regtest\"\naddress = \"{}\"\n\
+             [coins.monero.wallet]\nurl = \"{}\"\nusername = \"{}\"\n\
+             password_file = \"monero-password\"\n",
+            self.configuration,
+            wallet.address(),
+            wallet.url(),
+            login.username,
+        );
+        std::fs::write(file, text)?;
+        self.pool.start_node(&[]).await
+    }
+
+    /// What a command printed on both streams, however it ended.
+    fn printed(&self, command: &[&str], options: &[&str]) -> Result<String> {
+        let config = self.pool.node.config_file().display().to_string();
+        let output = run(&[command, &[config.as_str()], options].concat())?;
+        Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
+    }
+
+    /// Repeats a command about Monero until it prints a text.
+    async fn until(&self, command: &[&str], options: &[&str], text: &str) -> Result<String> {
+        let options = [options, &["--coin", COIN]].concat();
+        wait::until(text, DEADLINE, || async {
+            let printed = self.printed(command, &options)?;
+            holds(&printed, text)?;
+            Ok(Some(printed))
+        })
+        .await
+    }
+
+    async fn preview_import(&self, file: &Path) -> Result<String> {
+        let file = file.display().to_string();
+        let options = [file.as_str(), "--dry-run"];
+        self.until(&["import"], &options, "Unassigned").await
+    }
+
+    /// The exit code of `doctor` also depends on the host.
+    fn wallet_finding(&self) -> Result<Value> {
+        let config = self.pool.node.config_file().display().to_string();
+        let output = run(&["doctor", config.as_str(), "--output", "json"])?;
+        let findings: Vec<Value> = serde_json::from_slice(&output.stdout)?;
+        let mut findings = findings.into_iter();
+        let found = findings.find(|finding| finding["subject"] == "coins.monero.wallet");
+        found.context("no finding about the wallet")
+    }
+
+    fn check_reports(&self, miner: &Address) -> Result<()> {
+        let note = "note: this covers only xelis; for another coin, add --coin monero";
+        holds(&self.printed(&["payout", "history"], &[])?, note)?;
+        holds(&self.printed(&["block", "list-stray"], &[])?, note)?;
+        holds(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
+        let selected = self.printed(&["payout", "history"], &["--coin", "xelis"])?;
+        ensure!(selected == "no payouts\n", "{selected}");
+        Ok(())
+    }
+
+    /// A manual transfer is reported as any other wallet would report it.
+    async fn check_reconciliation(
+        &self,
+        daemon: &RegtestDaemon,
+        wallet: &RegtestWallet,
+    ) -> Result<()> {
+        send(daemon, wallet, &regtest::address(3)).await?;
+        let expected = "  0.100000000000 XMR to unknown payees";
+        let reconcile = self.until(&["payout", "reconcile"], &[], expected);
+        reconcile.await.map(drop)
+    }
+
+    /// `doctor` and the node both name the reason why the wallet cannot pay.
+    async fn check_named(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
+        self.run_with(wallet).await?;
+        let finding = self.wallet_finding()?;
+        ensure!(finding["severity"] == "problem", "{finding}");
+        holds(&finding.to_string(), cause)?;
+        let reconcile = self.until(&["payout", "reconcile"], &[], cause);
+        reconcile.await.map(drop)
+    }
+}
