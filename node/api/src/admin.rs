@@ -14,6 +14,7 @@ mod body;
 mod books;
 mod branding;
 mod changes;
+mod credited;
 mod distribution;
 mod drain;
 mod finance;
@@ -39,6 +40,7 @@ mod strays;
 mod tokens;
 mod users;
 mod verify;
+mod wallet;
 mod workers;
 
 use std::path::{Path, PathBuf};

@@ -16,6 +16,20 @@ pub trait TokenIssuer: Send + Sync + 'static {
     /// A sentence for whoever typed it, when it is no address of the pool's network.
     fn canonical_address(&self, text: &str) -> Result<String, String>;
 
+    /// A network and an address that receives block rewards on it, as the ledger stores them.
+    ///
+    /// # Errors
+    /// When the coin has no such network, or blocks cannot pay to the address.
+    fn pool_address(&self, network: &str, text: &str) -> Result<(String, String), String> {
+        Ok((network.to_owned(), self.canonical_address(text)?))
+    }
+
+    /// Checks that a canonical address may be credited in the pool with this address.
+    ///
+    /// # Errors
+    /// When the pool cannot pay it, with the reason.
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String>;
+
     /// Checks that the key of an address has signed a text. `signature` is what the coin's wallet
     /// prints, without blanks.
     ///

@@ -5,8 +5,14 @@ pub trait Addresses: Send + Sync + 'static {
     /// The one spelling under which the ledger knows an address.
     ///
     /// # Errors
-    /// When the text is not an address that the pool can pay.
+    /// When the text is not an address of this network.
     fn canonical(&self, text: &str) -> Result<String, String>;
+
+    /// Checks that a canonical address may be credited. One that fails can still be read and debited.
+    ///
+    /// # Errors
+    /// When no wallet can pay it, or it has the keys of `pool_address`.
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String>;
 
     /// Checks that the key of an address has signed a text. `signature` is what the coin's wallet prints.
     ///

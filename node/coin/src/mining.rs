@@ -29,7 +29,8 @@ pub trait Payees: Send + Sync + 'static {
     /// When the text is not an address of this network.
     fn canonical_payee(&self, text: &str) -> Result<String, String>;
 
-    /// Checks a canonical address against the pool's own address and the finalized command version.
+    /// Applies [`Addresses::check_payee`](crate::Addresses::check_payee) and the rules of the finalized
+    /// command version. The pool's plain address may mine for itself; its balance stays in the wallet.
     ///
     /// # Errors
     /// When this pool cannot pay the address.

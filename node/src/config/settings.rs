@@ -30,7 +30,12 @@ impl CoinConfig {
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
         let section = self.sections.settings.clone();
         let mut settings = section.held(pool.network, pool.address);
-        let canonical = |typed: &str| addresses.canonical(trimmed(typed));
+        let pool_address = settings.pool_address.clone();
+        let canonical = |typed: &str| -> Result<String, String> {
+            let address = addresses.canonical(trimmed(typed))?;
+            addresses.check_payee(&address, &pool_address)?;
+            Ok(address)
+        };
         spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
         let has_pool_wide = settings.registration != 0 || settings.operator_second_factor != 0;
         if has_pool_wide && !params.id.is_default() {

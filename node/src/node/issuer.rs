@@ -19,6 +19,16 @@ impl TokenIssuer for Issuer {
         self.0.addresses()?.canonical(trimmed(text))
     }
 
+    fn pool_address(&self, network: &str, text: &str) -> Result<(String, String), String> {
+        let network = self.0.kind.network(network)?;
+        let address = self.0.kind.pool_address(&network, trimmed(text))?;
+        Ok((network, address))
+    }
+
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
+        self.0.addresses()?.check_payee(address, pool_address)
+    }
+
     fn check_signature_form(&self, signature: &str) -> Result<(), String> {
         self.0.addresses()?.check_signature_form(signature)
     }

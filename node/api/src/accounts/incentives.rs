@@ -64,8 +64,16 @@ pub(super) async fn set_referrer(
 ) -> Result<Response, Problem> {
     let issuer = &*caller.desk.issuer;
     let payee = issuer.canonical_address(&without_blanks(&of_body(body)?.payee));
+    let payee = payee.map_err(|error| bad_field("payee", error))?;
+    let settings = caller
+        .desk
+        .reader
+        .read(None, |view| view.settings())
+        .await?;
+    let checked = issuer.check_payee(&payee, &settings.value.unwrap_or_default().pool_address);
+    checked.map_err(|error| bad_field("payee", error))?;
     let referrer = SetReferrer {
-        payee: payee.map_err(|error| bad_field("payee", error))?,
+        payee,
         code: referral_code::make(issuer),
     };
     let index = caller.change(Change::SetReferrer(referrer)).await?;

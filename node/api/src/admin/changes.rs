@@ -252,6 +252,7 @@ impl Admin {
         change: ChangeKind,
         body: Body,
     ) -> Result<Changed, Problem> {
+        super::credited::check(self, &body).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
         let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command).await {

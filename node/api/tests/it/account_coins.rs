@@ -39,6 +39,10 @@ impl TokenIssuer for MoneroIssuer {
         }
     }
 
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
+        self.0.check_payee(address, pool_address)
+    }
+
     fn check_signature(&self, _: &str, text: &str, signature: &str) -> Result<(), String> {
         match signature == signature_of(text) {
             true => Ok(()),

@@ -1,5 +1,7 @@
 //! Fees, income and the review of settings, over the admin socket.
 
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, MoveFunds};
 use raftpool_ledger::testing::finalize_version;
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
@@ -31,6 +33,45 @@ async fn a_repeated_withdrawal_is_rejected_and_the_first_is_on_the_statement() -
     let statement = pool.json(&path).await?;
     assert_eq!(statement["items"][0]["kind"], "fees_paid");
     assert_ne!(statement["items"][1]["kind"], "fees_paid");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_unpayable_address_can_be_debited_but_not_credited() -> anyhow::Result<()> {
+    const UNPAYABLE: &str = "xet:unpayable";
+    const MOVE: &str = "/admin/v1/funds/move";
+    let (pool, socket) = finalized().await?;
+    let mut settings = socket.get(SETTINGS).await?["settings"].take();
+    settings["fee_recipients_bps"] = json!({UNPAYABLE: 10_000});
+    let moved =
+        |from, to| json!({"from": from, "to": to, "miner": UNPAYABLE, "amount_atomic": "7"});
+    let row = json!({"miner": UNPAYABLE, "amount_atomic": "7", "threshold_atomic": "0"});
+    let import = json!({"balances": [row], "is_undo": false, "is_forced": true});
+    let withdrawal = json!({"address": UNPAYABLE, "amount_atomic": "7", "number": 1});
+    for (path, body) in [
+        (WITHDRAW, withdrawal),
+        (MOVE, moved("fees_pplns", "mature")),
+        ("/admin/v1/imports", import),
+        (SETTINGS, json!({"settings": settings})),
+    ] {
+        let (_, problem) = socket.ask(Method::POST, path, Some(&by_otto(body))).await?;
+        let detail = "cannot credit xet:unpayable: no wallet can pay it";
+        assert_eq!(problem["detail"], detail, "{path}");
+    }
+
+    pool.propose(Body::MoveFunds(MoveFunds {
+        from: Account::FeesPplns.into(),
+        to: Account::Mature.into(),
+        miner: UNPAYABLE.into(),
+        amount_atomic: 7,
+        reason: "by an earlier version".into(),
+        ..MoveFunds::default()
+    }))?;
+    let miner = format!("/api/v1/miners/{UNPAYABLE}");
+    assert_eq!(pool.json(&miner).await?["balance_atomic"], "7");
+    let debit = by_otto(moved("mature", "fees_pplns"));
+    socket.post(MOVE, &debit).await?;
+    assert_eq!(pool.json(&miner).await?["balance_atomic"], "0");
     Ok(())
 }
 

@@ -202,6 +202,20 @@ impl Addresses for MoneroAddresses {
         Ok(self.payee(text)?.text)
     }
 
+    /// Recognizing a subaddress of the pool takes the view key, so only the payout service excludes those.
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
+        let address = self.payee(address)?;
+        let pool = self.payee(pool_address);
+        let is_own = pool.is_ok_and(|pool| pool.has_keys_of(&address));
+        match (is_own, address.kind() == AddressKind::Integrated) {
+            (false, _) => Ok(()),
+            (true, false) => Err("the pool cannot pay its own wallet".into()),
+            (true, true) => {
+                Err("the pool cannot pay an integrated address of its own wallet".into())
+            }
+        }
+    }
+
     fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String> {
         verify_signature(&self.payee(address)?, text.as_bytes(), signature)
             .map_err(|error| error.to_string())

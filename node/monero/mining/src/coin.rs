@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::future::BoxFuture;
-use raftpool_coin::{CountSubmission, FoundBlock, HashError, Mining, Payees};
-use raftpool_monero_chain::{Address, AddressKind, DaemonSet, Difficulty, Network};
+use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
+use raftpool_monero_chain::{Address, DaemonSet, Difficulty, MoneroAddresses, Network};
 use raftpool_stratum::{
     Arrival, Coin, Handler, NodeIdentity, Protocol, RequestId, StratumConfig, StratumError,
     StratumParts, StratumServer,
@@ -115,12 +115,11 @@ impl Payees for Monero {
     }
 
     fn check_payee(&self, address: &str, _: &str, _: u32) -> Result<(), String> {
-        let address = self.payee(address)?;
-        let is_own = address.has_keys_of(&self.templates.pool_address);
-        match is_own && address.kind() == AddressKind::Integrated {
-            true => Err("the pool cannot pay an integrated address of its own wallet".to_owned()),
-            false => Ok(()),
+        let pool_address = self.templates.pool_address.as_str();
+        if address == pool_address {
+            return Ok(());
         }
+        MoneroAddresses::new(self.templates.network).check_payee(address, pool_address)
     }
 }
 

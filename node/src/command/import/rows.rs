@@ -46,6 +46,7 @@ pub(super) fn validate(
     rows: Vec<Row>,
     target: &Target,
     excluded: &[String],
+    is_undo: bool,
 ) -> anyhow::Result<Vec<Balance>> {
     let spelling = |text: &str| without_blanks(text).to_ascii_lowercase();
     let excluded: HashSet<_> = excluded.iter().map(|text| spelling(text)).collect();
@@ -61,7 +62,7 @@ pub(super) fn validate(
         if row.amount_atomic == 0 && row.threshold_atomic == 0 && row.problem.is_none() {
             continue;
         }
-        let checked = check(&row, target).and_then(|balance| {
+        let checked = check(&row, target, is_undo).and_then(|balance| {
             match seen.insert(balance.address.clone(), row.line).flatten() {
                 Some(first) => Err(format!("the address is also on line {first}; keep one row")),
                 None => Ok(balance),
@@ -86,16 +87,16 @@ pub(super) fn validate(
     Ok(balances)
 }
 
-fn check(row: &Row, target: &Target) -> Result<Balance, String> {
+fn check(row: &Row, target: &Target, is_undo: bool) -> Result<Balance, String> {
     let address = target.canonical(&row.address);
     let address = address.map_err(|error| format!("invalid address: {error}"))?;
     if let Some(problem) = &row.problem {
         return Err(problem.clone());
     }
-    let recipient = target.recipient(&address);
-    if target.is_pool(&recipient) {
-        return Err("the pool cannot pay its own wallet".to_owned());
+    if !is_undo {
+        target.check_payee(&address)?;
     }
+    let recipient = target.recipient(&address);
     if row.amount_atomic.max(row.threshold_atomic) > target.supply_max_atomic() {
         return Err(format!(
             "the amount exceeds the coin's supply; amounts must be in {}",

@@ -39,9 +39,10 @@ impl Target {
         self.config.kind.recipient(network, address)
     }
 
-    /// Whether transfers to a recipient arrive in the pool's own wallet.
-    pub(super) fn is_pool(&self, recipient: &Recipient) -> bool {
-        recipient.address == self.config.sections.pool.address
+    /// Fails if the pool cannot pay a canonical address.
+    pub(super) fn check_payee(&self, address: &str) -> Result<(), String> {
+        let pool_address = &self.config.sections.pool.address;
+        self.addresses.check_payee(address, pool_address)
     }
 
     pub(super) fn supply_max_atomic(&self) -> u64 {

@@ -24,6 +24,20 @@ impl Addresses for XelisAddresses {
         Ok(parse_payee(text, self.network)?.as_str().to_owned())
     }
 
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
+        let address = parse_payee(address, self.network)?;
+        address.check_payable().map_err(|error| error.to_string())?;
+        let is_own = parse_payee(pool_address, self.network)
+            .is_ok_and(|pool| pool.public_key() == address.public_key());
+        match (is_own, address.is_integrated()) {
+            (false, _) => Ok(()),
+            (true, false) => Err("the pool cannot pay its own wallet".into()),
+            (true, true) => {
+                Err("the pool cannot pay an integrated address of its own wallet".into())
+            }
+        }
+    }
+
     fn check_signature_form(&self, signature: &str) -> Result<(), String> {
         parse_signature(signature).map(drop)
     }
@@ -63,6 +77,28 @@ mod tests {
     /// Of the text "raftpool".
     const SIGNATURE: &str = "078118e2d8291ff6978af79919c705c37e88fa775e1793fe517170655c53a005\
                              f1a88062968a7ca86ede551a5c388fd9f106a78c1dacf45375330c3c4ecff508";
+
+    #[test]
+    fn unpayable_addresses_can_be_read_but_not_credited() {
+        let addresses = XelisAddresses::new(Network::Devnet);
+        let wide = "xet:w6pfeud7h57j3zrtkjfyvapyef92q5wlzrcdx0vzwtpmydz6takszqqxqqqqqqqqqqqqqqqqqqqqqqq\
+                    qqyvyjljx";
+        let key = *parse_payee(ADDRESS, Network::Devnet).unwrap().public_key();
+        let integrated = Address::with_data(key, vec![0, 2, 7], Network::Devnet).unwrap();
+        for (address, word) in [
+            (wide, "128-bit"),
+            (ADDRESS, "own wallet"),
+            (integrated.as_str(), "own wallet"),
+        ] {
+            assert_eq!(addresses.canonical(address).as_deref(), Ok(address));
+            let error = addresses.check_payee(address, ADDRESS).unwrap_err();
+            assert!(error.contains(word), "{error}");
+        }
+        let other = *parse_payee(wide, Network::Devnet).unwrap().public_key();
+        let other = Address::from_key(other, Network::Devnet).unwrap();
+        let checked = addresses.check_payee(integrated.as_str(), other.as_str());
+        assert_eq!(checked, Ok(()));
+    }
 
     #[test]
     fn addresses_and_signatures_are_accepted_as_they_are_pasted() {

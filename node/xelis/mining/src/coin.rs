@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use raftpool_chain::{Address, MiningDaemon, Network, Template};
-use raftpool_coin::{CountSubmission, FoundBlock, HashError, Mining, Payees};
+use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_stratum::{
     Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumError, StratumParts, StratumServer,
@@ -13,7 +13,7 @@ use raftpool_stratum::{
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::address::parse_payee;
+use crate::address::{XelisAddresses, parse_payee};
 use crate::block::{Block, BlockSubmitter};
 use crate::extra_nonce::ExtraNonces;
 use crate::jobs::{Job, JobBoard};
@@ -95,19 +95,16 @@ impl Payees for Xelis {
     }
 
     fn check_payee(&self, address: &str, pool_address: &str, version: u32) -> Result<(), String> {
-        let address = parse_payee(address, self.network)?;
-        if !address.is_integrated() {
+        if address == pool_address {
             return Ok(());
         }
-        if version < CORRECTIONS_VERSION {
+        XelisAddresses::new(self.network).check_payee(address, pool_address)?;
+        if version < CORRECTIONS_VERSION && parse_payee(address, self.network)?.is_integrated() {
             let problem =
                 "integrated addresses are accepted once the pool has finished its upgrade";
             return Err(problem.to_owned());
         }
-        match pool_address.starts_with(address.key_prefix()) {
-            true => Err("the pool cannot pay an integrated address of its own wallet".to_owned()),
-            false => Ok(()),
-        }
+        Ok(())
     }
 }
 

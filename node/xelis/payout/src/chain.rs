@@ -7,7 +7,7 @@ use raftpool_chain::{
     SubmitTransactionAnswer,
 };
 use raftpool_coin::payout::{
-    Answer, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SyncStatus,
+    Answer, Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SyncStatus,
 };
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
@@ -15,7 +15,7 @@ use raftpool_ledger::view::LedgerView;
 
 use crate::daemon::adapt;
 use crate::errors::daemon_error;
-use crate::integrated::integrated_payee;
+use crate::integrated;
 
 /// Most fees that are believed when one daemon says so and no other one agrees: 50 XEL, ten calls of
 /// contracts that use all the gas they may. Transfers hardly count: a full one (255 payees, 84 KiB)
@@ -52,6 +52,12 @@ impl PayoutChain for XelisChain {
 
     fn wallet_daemon_setting(&self) -> &'static str {
         "wallet.daemon_urls"
+    }
+
+    fn is_pool(&self, address: &str) -> bool {
+        address.starts_with(self.pool_address.key_prefix())
+            && Address::parse_payee(address, self.network)
+                .is_ok_and(|address| address.public_key() == self.pool_address.public_key())
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
@@ -98,7 +104,8 @@ impl PayoutChain for XelisChain {
 
     fn check_payee(&self, address: &str) -> Result<(), String> {
         let parsed = Address::parse_payee(address, self.network);
-        parsed.map(drop).map_err(|error| error.to_string())
+        let checked = parsed.and_then(|address| address.check_payable());
+        checked.map_err(|error| error.to_string())
     }
 
     /// The data of integrated addresses is limited per transaction.
@@ -112,9 +119,16 @@ impl PayoutChain for XelisChain {
         payees.iter().take_while(fits).count()
     }
 
-    fn payee_of(&self, view: &LedgerView<'_>, transfer: &SpentTo) -> Result<String, StateError> {
-        let integrated = integrated_payee(view, transfer, self.network)?;
-        Ok(integrated.unwrap_or_else(|| transfer.address.clone()))
+    fn payee_of(
+        &self,
+        view: &LedgerView<'_>,
+        transfer: &SpentTo,
+    ) -> Result<Attribution, StateError> {
+        integrated::attribute(view, transfer, self.network)
+    }
+
+    fn may_have_paid(&self, transfer: &SpentTo, address: &str) -> bool {
+        integrated::may_have_paid(transfer, address, self.network)
     }
 }
 

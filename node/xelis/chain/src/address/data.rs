@@ -10,52 +10,52 @@ pub(super) const BYTES_MAX: usize = 280;
 /// Most levels of lists and maps.
 const DEPTH_MAX: usize = 8;
 
-const VALUE: u8 = 0;
-const ARRAY: u8 = 1;
-const FIELDS: u8 = 2;
+pub(super) const VALUE: u8 = 0;
+pub(super) const ARRAY: u8 = 1;
+pub(super) const FIELDS: u8 = 2;
 
-const BOOL: u8 = 0;
-const STRING: u8 = 1;
-const U8: u8 = 2;
-const U64: u8 = 5;
+pub(super) const BOOL: u8 = 0;
+pub(super) const STRING: u8 = 1;
+pub(super) const U8: u8 = 2;
 const U128: u8 = 6;
 const HASH: u8 = 7;
-const BLOB: u8 = 8;
+pub(super) const BLOB: u8 = 8;
 
 /// The JSON form of exactly one element; none when the bytes are invalid or have no such form.
 pub(super) fn to_json(mut bytes: &[u8]) -> Option<Value> {
-    let json = element(&mut bytes, DEPTH_MAX)?;
+    let json = element(&mut bytes, DEPTH_MAX, &mut false)?;
     bytes.is_empty().then_some(json)
 }
 
-/// The encoding of a text or a number, the usual forms of a deposit id. JSON does not show the width of
-/// a number, so this takes 64 bits.
-pub(super) fn from_json(json: &Value) -> Option<Vec<u8>> {
-    if let Some(number) = json.as_u64() {
-        return Some([&[VALUE, U64][..], &number.to_be_bytes()].concat());
-    }
-    let text = json.as_str()?;
-    let length = u8::try_from(text.len()).ok()?;
-    Some([&[VALUE, STRING, length], text.as_bytes()].concat())
+/// Whether a value or a key has the 128-bit type, at any depth.
+pub(super) fn has_u128(mut bytes: &[u8]) -> bool {
+    let mut has_u128 = false;
+    element(&mut bytes, DEPTH_MAX, &mut has_u128);
+    has_u128
 }
 
-fn element(bytes: &mut &[u8], depth_left: usize) -> Option<Value> {
+fn element(bytes: &mut &[u8], depth_left: usize, has_u128: &mut bool) -> Option<Value> {
     let kind = byte(bytes)?;
     if kind == VALUE {
-        return value(bytes);
+        return value(bytes, has_u128);
     }
     let (count, depth_left) = (byte(bytes)?, depth_left.checked_sub(1)?);
     match kind {
-        ARRAY => (0..count).map(|_| element(bytes, depth_left)).collect(),
+        ARRAY => (0..count)
+            .map(|_| element(bytes, depth_left, has_u128))
+            .collect(),
         FIELDS => {
             let mut fields = Map::new();
             for _ in 0..count {
-                let key = match value(bytes)? {
+                let key = match value(bytes, has_u128)? {
                     Value::String(text) => text,
                     Value::Array(_) => return None,
                     other => other.to_string(),
                 };
-                if fields.insert(key, element(bytes, depth_left)?).is_some() {
+                if fields
+                    .insert(key, element(bytes, depth_left, has_u128)?)
+                    .is_some()
+                {
                     return None;
                 }
             }
@@ -65,8 +65,10 @@ fn element(bytes: &mut &[u8], depth_left: usize) -> Option<Value> {
     }
 }
 
-fn value(bytes: &mut &[u8]) -> Option<Value> {
-    Some(match byte(bytes)? {
+fn value(bytes: &mut &[u8], has_u128: &mut bool) -> Option<Value> {
+    let kind = byte(bytes)?;
+    *has_u128 |= kind == U128;
+    Some(match kind {
         BOOL => [false, true]
             .get(usize::from(byte(bytes)?))
             .copied()?
@@ -75,7 +77,7 @@ fn value(bytes: &mut &[u8]) -> Option<Value> {
             let length = byte(bytes)?.into();
             str::from_utf8(bytes.split_off(..length)?).ok()?.into()
         }
-        kind @ U8..=U128 => u64::try_from(number(bytes, 1 << (kind - U8))?).ok()?.into(),
+        U8..=U128 => u64::try_from(number(bytes, 1 << (kind - U8))?).ok()?.into(),
         HASH => hex::encode(bytes.split_off(..32)?).into(),
         BLOB => {
             let length = usize::try_from(number(bytes, 2)?).ok()?;
@@ -121,6 +123,24 @@ mod tests {
     }
 
     #[test]
+    fn the_128_bit_type_is_found_wherever_it_occurs() {
+        let one = [&[U128][..], &1_u128.to_be_bytes()].concat();
+        let places: [(&[u8], &[u8]); 5] = [
+            (&[VALUE], &[]),
+            (&[ARRAY, 2, VALUE, U8, 1, VALUE], &[]),
+            (&[FIELDS, 1, U8, 1, VALUE], &[]),
+            (&[FIELDS, 1], &[VALUE, U8, 1]),
+            (&[FIELDS, 1, U8, 1, ARRAY, 1, VALUE], &[]),
+        ];
+        for (before, after) in places {
+            let bytes = [before, &one, after].concat();
+            assert!(to_json(&bytes).is_some() && has_u128(&bytes), "{bytes:?}");
+            assert!(!has_u128(&[before, &[U8, U128], after].concat()));
+        }
+        assert!(has_u128(&[&[VALUE, U128][..], &[1; 16]].concat()));
+    }
+
+    #[test]
     fn data_that_the_history_cannot_show_is_rejected() {
         let above_64_bits = [&[0, 6][..], &[1; 16]].concat();
         let blob_as_key = vec![2, 1, 8, 0, 0, 0, 2, 1];
@@ -134,7 +154,7 @@ mod tests {
 
     /// Tags are small numbers, so short runs of them reach every branch.
     #[test]
-    fn no_input_panics_and_texts_and_numbers_round_trip() {
+    fn no_input_panics_and_all_data_can_be_rebuilt() {
         let mut accepted = 0;
         for seed in 0..200_000_u32 {
             let random = *blake3::hash(&seed.to_be_bytes()).as_bytes();
@@ -144,9 +164,8 @@ mod tests {
                 continue;
             };
             accepted += 1;
-            if let Some(encoded) = from_json(&json) {
-                assert_eq!(to_json(&encoded), Some(json), "seed {seed}");
-            }
+            let encoded = crate::address::rebuild::encode(&json).unwrap();
+            assert_eq!(to_json(&encoded), Some(json), "seed {seed}");
         }
         assert!(accepted > 100, "{accepted}");
     }

@@ -33,3 +33,18 @@ async fn it_has_a_balance_of_its_own_once_the_upgrade_is_finalized() {
     let own = pool.connect().await.authorize(&integrated(POOL), "x").await;
     assert_refused(&own, 24, "its own wallet");
 }
+
+#[tokio::test]
+async fn a_login_with_a_128_bit_number_is_rejected_with_the_reason() {
+    let cluster = GatedCluster::new();
+    let pool = Pool::over(config(), cluster.clone(), 1).await;
+    cluster.command(0, finalize_version(1));
+    let key = *Address::parse(MINER, Network::Devnet).unwrap().public_key();
+    // Alone, and as the only item of a list.
+    for tags in [&[0, 6][..], &[1, 1, 0, 6][..]] {
+        let data = [tags, &1_u128.to_be_bytes()].concat();
+        let address = Address::with_data(key, data, Network::Devnet).unwrap();
+        let response = pool.connect().await.authorize(address.as_str(), "x").await;
+        assert_refused(&response, 24, "128-bit number");
+    }
+}
