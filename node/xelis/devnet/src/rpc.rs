@@ -41,6 +41,11 @@ pub(crate) trait Service: Send + Sync + 'static {
         *self.interface().dialect.lock() = dialect;
     }
 
+    /// Whether the official program closes the connection instead of responding to this call.
+    fn drops_connection(&self, _method: &str, _params: &Params) -> bool {
+        false
+    }
+
     /// Carries out one call.
     fn call(
         &self,

@@ -1,7 +1,7 @@
 //! What official daemons and wallets do under conditions that are not the best, and a pool must bear.
 
 use crate::common::*;
-use raftpool_chain::BlockHeader;
+use raftpool_chain::{Address, BlockHeader, Network};
 use raftpool_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
 
@@ -207,6 +207,27 @@ async fn wallet_that_lost_its_daemon_says_nothing_about_payees() {
     let params = build_params(&[(&payee, 1_000)], 0);
     let kind = refusal(&devnet.wallet_url(), "build_transaction", params).await;
     assert_eq!(kind, "UNSPECIFIED");
+}
+
+#[tokio::test]
+async fn wallet_estimates_the_fee_of_transfers_that_it_cannot_build() {
+    let devnet = start(config(1)).await;
+    let (pool, url) = (fund_both(&devnet), devnet.wallet_url());
+    let payee = Address::parse(&devnet.control().address_of("a"), Network::Devnet).unwrap();
+    let data = [&[0, 6][..], &1_u128.to_be_bytes()].concat();
+    let wide = Address::with_data(*payee.public_key(), data, Network::Devnet).unwrap();
+    for address in [pool.as_str(), wide.as_str()] {
+        let params = json!({ "transfers": transfers(&[(address, 1_000)]) });
+        assert!(ask(&url, "estimate_fees", params).await.as_u64() > Some(0));
+    }
+    let params = build_params(&[(&pool, 1_000)], 0);
+    let kind = refusal(&url, "build_transaction", params).await;
+    assert_eq!(kind, "SENDER_IS_RECEIVER");
+    let params = build_params(&[(payee.as_str(), 1_000), (wide.as_str(), 1_000)], 0);
+    let body = request("build_transaction", params);
+    let response = post(&url, Some(("wallet", "wallet")), body).await;
+    assert!(!response.unwrap_err().is_timeout());
+    build(&devnet, 0).await;
 }
 
 /// What each dialect says of the same things: unknown, pending and repeated transactions.

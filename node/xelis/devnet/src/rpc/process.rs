@@ -105,6 +105,9 @@ pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect
 
 /// Carries out a call, suffering the fault that was ordered for it.
 async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params) -> Reply {
+    if service.drops_connection(method, &params) {
+        return Err(Outcome::Broken);
+    }
     let own = service.interface();
     let Some(fault) = own.faults.strike(own.endpoint, own.index, method) else {
         return Ok(service.call(method, params).await);

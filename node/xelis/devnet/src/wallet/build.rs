@@ -1,6 +1,6 @@
 //! Building transactions.
 
-use raftpool_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
+use raftpool_chain::{Address, AddressError, EXTRA_DATA_BYTES_MAX, Network};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -91,6 +91,9 @@ impl Wallet {
     pub(super) fn build_transaction(&self, params: Params) -> Result<Value, RpcError> {
         let params: BuildParams = params.read()?;
         let payments = self.read_transfers(&params.transfers)?;
+        if payments.iter().any(|paid| paid.destination == self.key) {
+            return Err(RpcError::named("SENDER_IS_RECEIVER", "Sender is receiver"));
+        }
         if extra_data_bytes(&payments) > EXTRA_DATA_BYTES_MAX {
             let message = "Encrypted extra data is too large";
             return Err(RpcError::named("ENCRYPTED_EXTRA_DATA_TOO_LARGE", message));
@@ -110,6 +113,16 @@ impl Wallet {
             answer["tx_as_hex"] = json!(hex::encode(&transaction.bytes));
         }
         Ok(answer)
+    }
+
+    /// The official wallet panics in `build_transaction` when it serializes a 128-bit number.
+    pub(super) fn panics_on(&self, params: &Params) -> bool {
+        let has_u128 = |transfer: &TransferParams| {
+            let address = Address::parse_payee(&transfer.destination, self.network);
+            address.and_then(|address| address.check_payable()) == Err(AddressError::U128Data)
+        };
+        let params: Result<BuildParams, _> = params.read();
+        params.is_ok_and(|params| params.transfers.iter().any(has_u128))
     }
 
     fn build(
@@ -197,9 +210,6 @@ impl Wallet {
         {
             let message = format!("No balance for asset {}", transfer.asset);
             return Err(RpcError::named("BALANCE_NOT_FOUND", message));
-        }
-        if payments.iter().any(|paid| paid.destination == self.key) {
-            return Err(RpcError::named("SENDER_IS_RECEIVER", "Sender is receiver"));
         }
         Ok(payments)
     }
