@@ -51,7 +51,7 @@ pub enum AlarmKind {
     BuildFailing,
     /// A payout should be on its way, and nothing has moved for most of a minute.
     Standstill,
-    /// Payees are left out because the wallet refuses to pay them.
+    /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
     PayeeQuarantined,
     /// The open payout waits for an operator's approval.
     ApprovalWanted,

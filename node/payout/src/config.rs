@@ -38,7 +38,7 @@ pub struct PayoutConfig {
     pub fee_budget_percent: u32,
     /// Largest part of a payee's debit that may go into fees, in percent.
     pub fee_share_max_percent: u32,
-    /// Failed builds after which a reservation is released and planned anew.
+    /// Failed builds or fee estimates after which the payees are probed one by one.
     pub builds_max: u32,
     /// Permanent refusals of one variant after which another one is built.
     pub refusals_max: u32,
@@ -53,7 +53,7 @@ pub struct PayoutConfig {
     pub standstill_max: Duration,
     /// How long the wallet may take to say what it knows without building anything.
     pub wallet_patience: Duration,
-    /// How long a payee is left out to whom the wallet refuses to pay.
+    /// Shortest time for which a payee on whom the wallet fails is excluded.
     pub payee_quarantine: Duration,
 }
 

@@ -7,24 +7,29 @@
 //! sent, and not who is paid: a balance too small for its part of the fee waits also when the pool
 //! bears it, or dust would eat the pool's fees.
 
+mod batch;
 pub(crate) mod claims;
 pub(crate) mod fees;
+pub(crate) mod search;
 pub(crate) mod simulation;
 pub(crate) mod suspicion;
 
-use raftpool_coin::payout::{Input, InputRequest, Selection};
+use std::mem::take;
+
+use raftpool_coin::payout::{Input, InputRequest, Selection, WalletErrorKind};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::settings::is_fee_borne_by_pool;
 use raftpool_ledger::view::LedgerView;
 
-use crate::chain::{NoEstimate, PoolWallet};
+use crate::chain::PoolWallet;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
 use crate::plan::fees::{FeeLimits, FeeShares, fee_budget_atomic, share_fee};
+use crate::plan::search::{Probe, Search};
 use crate::plan::suspicion::Suspicion;
 
 /// What the ledger allows the next payout.
@@ -68,6 +73,9 @@ pub(crate) struct Planned {
     pub(crate) continues_round: bool,
 }
 
+/// Addresses, each with the amount that would leave its balance.
+type Candidates = Vec<(String, u64)>;
+
 /// Plans with what this node suspects; it may find an address that no transaction can pay, which
 /// then is left out.
 pub(crate) struct Planner<'a> {
@@ -81,28 +89,31 @@ impl Planner<'_> {
     /// # Errors
     /// When nobody may be paid now, with the reason.
     pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
-        Ok(self.choose(rules, &Claims::default())?.0)
+        let chosen = self.choose(rules, &Claims::default());
+        Ok(chosen
+            .inspect_err(|_| self.suspicion.note_nothing_planned())?
+            .0)
     }
 
-    /// The candidates, and whether others were left out for lack of room.
+    /// The candidates, whether others were left out for lack of room, and whether one of those has a
+    /// larger balance than a candidate.
     fn choose(
         &mut self,
         rules: &Rules,
         claims: &Claims,
-    ) -> Result<(Vec<(String, u64)>, bool), Obstacle> {
+    ) -> Result<(Candidates, bool, bool), Obstacle> {
         let (mut found, is_searching) = match self.suspects(rules, claims)? {
             Some(suspects) => (suspects, true),
             None => (self.largest(rules, claims)?, false),
         };
         let payable = found.len();
-        found.truncate(rules.payees_max);
-        found.truncate(self.ctx.chain.coin.fitting_into_transaction(&found));
+        let has_skipped = batch::fill(&*self.ctx.chain.coin, &mut found, rules.payees_max);
         let has_more = is_searching || found.len() < payable || !claims.payees.is_empty();
         if found.is_empty() {
             return Err(Obstacle::NothingPayable);
         }
         let Some(left_atomic) = rules.left_today_atomic else {
-            return Ok((found, has_more));
+            return Ok((found, has_more, has_skipped));
         };
         let fitting = self.ctx.read(|view| {
             fit_into_day(found, left_atomic, |address| {
@@ -118,7 +129,7 @@ impl Planner<'_> {
                 currency: rules.currency,
             });
         }
-        Ok((fitting, has_more))
+        Ok((fitting, has_more, has_skipped))
     }
 
     /// Half of the suspects that may be paid; none when there are no such.
@@ -153,23 +164,19 @@ impl Planner<'_> {
 
     /// The largest payable balances: more than fit into a payout, if there are that many.
     fn largest(&mut self, rules: &Rules, claims: &Claims) -> Result<Vec<(String, u64)>, Obstacle> {
-        let left_out = self.suspicion.left_out().map_or(0, |(payees, _)| payees);
-        let mut limit = rules.payees_max + left_out + claims.payees.len() + 2;
-        let coin = &self.ctx.chain.coin;
+        let left_out = self.suspicion.excluded().len();
+        let mut limit = rules.payees_max + left_out + claims.payees.len() + batch::SKIPPED_MAX;
         loop {
             let mut found = self
                 .ctx
                 .read(|view| view.payable(rules.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
-            // What the pool earned itself stays in its balance: the wallet cannot pay itself.
-            found.retain(|(address, _)| {
-                !coin.is_pool(address) && !self.suspicion.is_left_out(address)
-            });
+            found.retain(|(address, _)| self.suspicion.admit(&self.ctx.chain, address));
             found.retain(|(address, _)| !claims.payees.contains(address));
             if is_complete || found.len() > rules.payees_max {
                 return Ok(found);
             }
-            // The pool's address may have any number of forms, which must not hide other balances.
+            // Any number of addresses may be unpayable, and they must not hide other balances.
             limit = limit.saturating_mul(2);
         }
     }
@@ -195,6 +202,12 @@ impl Planner<'_> {
                 break;
             }
         }
+        match &planned {
+            Ok(_) => self.suspicion.has_cancelled_payees = false,
+            Err(Obstacle::FundsLocked) => {}
+            Err(obstacle) if obstacle.is_rest() => self.suspicion.note_nothing_planned(),
+            Err(_) => {}
+        }
         planned
     }
 
@@ -204,7 +217,7 @@ impl Planner<'_> {
         wallet: &PoolWallet,
         claims: &Claims,
     ) -> Result<Planned, Obstacle> {
-        let (mut candidates, mut has_more) = self.choose(rules, claims)?;
+        let (mut candidates, mut has_more, has_skipped) = self.choose(rules, claims)?;
         let mut inputs = Vec::new();
         // Each round has either more inputs, which raise the fee, or a smaller total.
         loop {
@@ -214,7 +227,7 @@ impl Planner<'_> {
                 return Ok(planned);
             }
             // The balances after one that is too small for its fee are smaller still.
-            has_more &= candidates.len() == chosen;
+            has_more &= candidates.len() == chosen || has_skipped;
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = candidates.iter().map(|(_, amount)| *amount);
             let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);
@@ -251,7 +264,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Shares the fee, and removes the candidates that cannot be paid or cannot afford it.
+    /// Shares the fee, and removes the candidates that cannot afford it.
     async fn price(
         &mut self,
         rules: &Rules,
@@ -270,16 +283,7 @@ impl Planner<'_> {
         };
         let mut fee_atomic = 0;
         while !candidates.is_empty() {
-            fee_atomic = match wallet.estimate(candidates, inputs).await {
-                Ok(fee_atomic) => fee_atomic,
-                Err(NoEstimate::Wallet(obstacle)) => return Err(obstacle),
-                Err(NoEstimate::Payee { place, reason }) => {
-                    let (address, _) = candidates.remove(place);
-                    let quarantine = self.ctx.config.payee_quarantine;
-                    self.suspicion.leave_out(&address, &reason, quarantine);
-                    continue;
-                }
-            };
+            fee_atomic = self.estimate(wallet, candidates, inputs).await?;
             match share_fee(candidates, fee_atomic, limits) {
                 FeeShares::Pay(payees) => return bear(rules, payees),
                 FeeShares::Fewer(keep) => candidates.truncate(keep),
@@ -289,6 +293,39 @@ impl Planner<'_> {
             fee_atomic,
             currency: rules.currency,
         })
+    }
+
+    /// The wallet's estimate. After repeated failures the candidates are probed, so that the next plan
+    /// omits those that cause them.
+    async fn estimate(
+        &mut self,
+        wallet: &PoolWallet,
+        candidates: &[(String, u64)],
+        inputs: &[Input],
+    ) -> Result<u64, Obstacle> {
+        let failed = Obstacle::wallet("estimate fee");
+        if let Some(error) = self.suspicion.estimates.due() {
+            let probe = Probe {
+                ctx: self.ctx,
+                wallet,
+                payout: None,
+            };
+            let mut search = take(&mut self.suspicion.estimates);
+            let finding = search.run(probe, candidates, self.suspicion).await?;
+            tracing::info!(?finding, "probed the payees");
+            self.suspicion.estimates = search;
+            return Err(failed(error));
+        }
+        let estimate = wallet.estimate(candidates, inputs).await;
+        let search = &mut self.suspicion.estimates;
+        match &estimate {
+            Ok(_) => *search = Search::default(),
+            Err(error) if error.kind == WalletErrorKind::Unreachable => {}
+            Err(error) => {
+                search.note_failure(error, self.ctx.config.builds_max);
+            }
+        }
+        estimate.map_err(failed)
     }
 }
 

@@ -84,6 +84,36 @@ async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result<()> {
+    let pool = ClusterPool::start(ClusterOptions {
+        pool: PoolOptions {
+            backends: 3,
+            ..hashing_options()
+        },
+        is_plain: true,
+        // The search is lost with the leadership.
+        election_timeout_ms: 3_000,
+        ..ClusterOptions::default()
+    })
+    .await?;
+    let (network, node) = (&pool.network, &pool.member(1)?.process);
+    let through = Through { network, node };
+    network
+        .control("produce_blocks", json!({"count": 2}))
+        .await?;
+    lead_without(&pool, 1, &["[wallet]"]).await?;
+    let fault = json!({"endpoint": "wallet", "method": "build_transaction",
+        "kind": "answer_lost_before_doing", "count": 3});
+    network.control("fault", fault).await?;
+    find_block(through).await?;
+    ensure!(check_paid_exactly(through).await? == 1);
+    let log = node.log();
+    holds(&log, "the connection to the wallet of node")?;
+    let search = log.lines().find(|line| line.contains("probed the payees"));
+    holds(search.unwrap_or_default(), "Nothing")
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions {

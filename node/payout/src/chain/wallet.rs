@@ -37,22 +37,10 @@ impl Holdings {
     }
 }
 
-/// Why there is no estimate.
-pub(crate) enum NoEstimate {
-    /// The payee at this place has an address that no transaction can pay.
-    Payee { place: usize, reason: String },
-    /// The wallet did not answer.
-    Wallet(Obstacle),
-}
-
 /// Why there is no transaction.
 pub(crate) enum NotBuilt {
-    /// A payee cannot be paid.
-    Payee(String),
-    /// The wallet did not answer in time: a smaller transaction takes less.
-    TooSlow(String),
-    /// The wallet fails, whoever is to be paid.
-    Wallet(String),
+    /// The wallet was reached and failed.
+    Failed(WalletError),
     /// The network asks for more than was set aside.
     TooDear(String),
     /// The wallet was not reached, or cannot be used now.
@@ -151,21 +139,16 @@ impl PoolWallet {
     }
 
     /// Has other wallets tried before this one.
-    fn demote(&self) {
+    pub(crate) fn demote(&self) {
         self.chain.wallet_failures.note(&*self.wallet);
     }
 
     fn not_built(&self, error: WalletError) -> NotBuilt {
-        let reason = match error.kind {
-            WalletErrorKind::Payee => NotBuilt::Payee(error.message),
-            WalletErrorKind::TooSlow => NotBuilt::TooSlow(error.message),
+        self.demote();
+        match error.kind {
             WalletErrorKind::Unreachable => NotBuilt::Unreachable(Obstacle::wallet("build")(error)),
-            WalletErrorKind::Denied(_) | WalletErrorKind::Other => NotBuilt::Wallet(error.message),
-        };
-        if !matches!(reason, NotBuilt::Payee(_)) {
-            self.demote();
+            _ => NotBuilt::Failed(error),
         }
-        reason
     }
 
     /// Makes it forget what it built and what never was sent: it would still subtract that.
@@ -206,14 +189,38 @@ impl PoolWallet {
         &self,
         payees: &[(String, u64)],
         inputs: &[Input],
-    ) -> Result<u64, NoEstimate> {
-        for (place, (address, _)) in payees.iter().enumerate() {
-            let checked = self.chain.coin.check_payee(address);
-            checked.map_err(|reason| NoEstimate::Payee { place, reason })?;
-        }
+    ) -> Result<u64, WalletError> {
         let estimate = self.wallet.estimate_fee_atomic(payees, inputs).await;
-        let estimate = estimate.inspect_err(|_| self.demote());
-        estimate.map_err(|error| NoEstimate::Wallet(Obstacle::wallet("estimate fee")(error)))
+        estimate.inspect_err(|_| self.demote())
+    }
+
+    /// Estimates the fee of these transfers and, given a payout, builds them in its slot and discards the
+    /// result. A failure does not count against the wallet.
+    pub(crate) async fn probe(
+        &self,
+        transfers: &[(String, u64)],
+        payout: Option<&Payout>,
+    ) -> Result<(), String> {
+        let inputs = payout.map_or(&[][..], |payout| &payout.inputs[..]);
+        let estimate = self.wallet.estimate_fee_atomic(transfers, inputs).await;
+        let fee_atomic = estimate.map_err(|error| error.message)?;
+        let Some(payout) = payout else {
+            return Ok(());
+        };
+        let payee = |(address, amount_atomic): &(String, u64)| Payee {
+            address: address.clone(),
+            debit_atomic: *amount_atomic,
+            transfer_atomic: *amount_atomic,
+        };
+        let trial = Payout {
+            payees: transfers.iter().map(payee).collect(),
+            pool_fee_budget_atomic: payout.fee_budget_atomic(),
+            ..payout.clone()
+        };
+        let cleared = self.forget_unsent().await;
+        cleared.map_err(|obstacle| obstacle.to_string())?;
+        let probed = self.wallet.probe(&trial, fee_atomic).await;
+        probed.map_err(|error| error.message)
     }
 
     /// What exactly these transfers cost now.
@@ -255,7 +262,7 @@ impl PoolWallet {
         let built = self.wallet.build(payout, fee_atomic).await;
         let built = built.map_err(|error| self.not_built(error))?;
         let checked = check_inputs(&built, payout).inspect_err(|_| self.demote());
-        checked.map_err(NotBuilt::Wallet)?;
+        checked.map_err(|error| NotBuilt::Failed(WalletError::other(error)))?;
         Ok(built)
     }
 }

@@ -1,5 +1,6 @@
 //! Has the wallet build a payout's transaction, and stores the signed bytes. Nothing is sent here.
 
+use raftpool_coin::payout::WalletError;
 use raftpool_ledger::command::{SignPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
@@ -11,24 +12,21 @@ use crate::chain::{NotBuilt, SignedTransaction};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
+use crate::plan::search::Search;
 use crate::status::PayoutStep;
 
-/// Failed builds of one payout that fewer payees, or others, may help.
+/// The failed builds of one payout.
 #[derive(Debug, Default)]
 pub(super) struct Builds {
     payout_id: u64,
-    failed: u32,
-    /// Whether it was a payee every time, rather than a wallet that takes too long.
-    all_refused: bool,
-    reason: String,
+    pub(super) search: Search,
 }
 
 impl Builds {
-    fn of(&mut self, payout: &Payout) -> &mut Self {
+    pub(super) fn of(&mut self, payout: &Payout) -> &mut Self {
         if self.payout_id != payout.id {
             *self = Self {
                 payout_id: payout.id,
-                all_refused: true,
                 ..Self::default()
             };
         }
@@ -62,6 +60,11 @@ impl PayoutDriver {
                 .release(payout, term, format!("{held} is on hold"))
                 .await;
         }
+        // A search finishes first, so that one cancellation removes all faulty payees.
+        let failure = self.lane.builds.of(payout).search.due();
+        if failure.is_none() && self.has_excluded_payee(payout) {
+            return self.release_for_payee(payout, term).await;
+        }
         if payout.awaits_approval() {
             let payout_id = payout.id;
             return Err(Obstacle::AwaitApproval { payout_id });
@@ -69,9 +72,8 @@ impl PayoutDriver {
         if let Some(reason) = &snapshot.paused {
             return Err(Obstacle::Paused(reason.clone()));
         }
-        let builds = self.lane.builds.of(payout);
-        if builds.failed >= self.ctx.config.builds_max {
-            return self.release_unbuilt(payout, term).await;
+        if let Some(failure) = failure {
+            return self.search(payout, failure, tip.topoheight, term).await;
         }
         self.check_retry()?;
         self.build_and_sign(payout, tip.topoheight, term).await
@@ -99,19 +101,15 @@ impl PayoutDriver {
         let built = match self.build(payout, topoheight).await {
             Ok(built) => built,
             Err(NotBuilt::Unreachable(obstacle)) => return Err(obstacle),
-            Err(NotBuilt::Payee(reason)) => return Err(self.not_built(payout, true, reason)),
-            Err(NotBuilt::TooSlow(reason)) => return Err(self.not_built(payout, false, reason)),
-            Err(NotBuilt::Wallet(reason)) => return Err(self.wallet_fails(payout, reason)),
+            Err(NotBuilt::Failed(error)) => return Err(self.not_built(payout, error)),
             Err(NotBuilt::TooDear(reason)) => return self.too_dear(payout, term, reason).await,
         };
         self.memory.suspicion.built(&payout.payees);
-        self.alarms.clear(AlarmKind::BuildFailing);
-        // A cancelled payout leaves its alarm to the main lane.
-        self.alarms.scoped(0).clear(AlarmKind::BuildFailing);
+        self.clear_build_alarm();
         let (tx_hash, fee_atomic) = (hex::encode(built.tx_hash), built.fee_atomic);
         let reference_topoheight = built.reference_topoheight;
-        // The wallet's history will not name the payees, so after a restore only the log can.
-        for payee in payout.payees.iter().filter(|_| !payout.inputs.is_empty()) {
+        // The wallet's history may not identify the payees, so after a restore only the log can.
+        for payee in &payout.payees {
             let (address, amount_atomic) = (&payee.address, payee.transfer_atomic);
             tracing::info!(tx_hash, address, amount_atomic, "payout transfer");
         }
@@ -154,7 +152,7 @@ impl PayoutDriver {
         topoheight: u64,
     ) -> Result<SignedTransaction, NotBuilt> {
         let transfers = self.ctx.chain.transfers(&payout.payees);
-        let transfers = transfers.map_err(NotBuilt::Payee)?;
+        let transfers = transfers.map_err(|error| NotBuilt::Failed(WalletError::other(error)))?;
         let ready = self.ready_wallet(topoheight).await;
         let wallet = ready.map_err(NotBuilt::Unreachable)?;
         let forgotten = wallet.forget_unsent().await;
@@ -162,12 +160,14 @@ impl PayoutDriver {
         // What blocks ask for now, and not what they asked for at the reservation.
         let required_atomic = wallet.fee_atomic(&transfers, &payout.inputs).await?;
         let budget_atomic = payout.fee_budget_atomic();
-        if required_atomic > budget_atomic {
+        // The budget of a signed payout is fixed, and a wallet that chooses the fee may stay within it.
+        let may_pay_less = self.ctx.chain.has_outputs() && !payout.variants.is_empty();
+        if required_atomic > budget_atomic && !may_pay_less {
             return Err(self.over_budget(required_atomic, budget_atomic));
         }
         let percent = u64::from(self.ctx.config.fee_signed_percent);
         let fee_atomic = required_atomic.saturating_mul(percent).div_ceil(100);
-        let fee_atomic = fee_atomic.clamp(required_atomic, budget_atomic);
+        let fee_atomic = fee_atomic.max(required_atomic).min(budget_atomic);
         self.ctx.at(PayoutPoint::BeforeBuild);
         let built = wallet.build(payout, fee_atomic).await;
         self.ctx.at(PayoutPoint::AfterBuild);
@@ -188,18 +188,10 @@ impl PayoutDriver {
         ))
     }
 
-    /// Fewer payees, or others, would not help: the payout waits for the wallet, and an alarm
-    /// stands. It is not signed, so that an operator may release it.
-    fn wallet_fails(&mut self, payout: &Payout, reason: String) -> Obstacle {
-        let detail = format!(
-            "payout {}: the wallet cannot build the transaction: {reason}",
-            payout.id
-        );
-        self.note_failure(detail);
-        if !self.ctx.chain.has_untried_wallet() {
-            self.retry_later(reason.clone());
-        }
-        Obstacle::NotBuilt(reason)
+    /// A cancelled payout leaves its alarm to the main lane.
+    pub(super) fn clear_build_alarm(&self) {
+        self.alarms.clear(AlarmKind::BuildFailing);
+        self.alarms.scoped(0).clear(AlarmKind::BuildFailing);
     }
 
     fn note_failure(&self, detail: String) {
@@ -225,12 +217,12 @@ impl PayoutDriver {
         self.release(payout, term, reason).await
     }
 
-    fn not_built(&mut self, payout: &Payout, refused: bool, reason: String) -> Obstacle {
-        let builds = self.lane.builds.of(payout);
-        builds.failed = builds.failed.saturating_add(1);
-        builds.all_refused &= refused;
-        builds.reason.clone_from(&reason);
-        let failed = builds.failed;
+    /// The payout stays open, so that an operator may cancel it, until a search finds a cause in its payees.
+    fn not_built(&mut self, payout: &Payout, error: WalletError) -> Obstacle {
+        let search = &mut self.lane.builds.of(payout).search;
+        let failed = search.note_failure(&error, self.ctx.config.builds_max);
+        let (is_unsigned, reason) = (payout.variants.is_empty(), error.message);
+        let is_search_next = is_unsigned && search.due().is_some();
         tracing::warn!(
             step = "build",
             payout_id = payout.id,
@@ -239,31 +231,17 @@ impl PayoutDriver {
             reason,
             "payout step"
         );
-        let (id, payees) = (payout.id, payout.payees.len());
-        self.note_failure(format!("payout {id} to {payees} payees: {reason}"));
-        if failed < self.ctx.config.builds_max || !payout.variants.is_empty() {
+        let advice = match is_unsigned {
+            true => ". If a payee is the cause, `raftpool payout hold` excludes it",
+            false => "",
+        };
+        self.note_failure(format!(
+            "payout {}: the wallet cannot build the transaction: {reason}{advice}",
+            payout.id
+        ));
+        if !is_search_next && !self.ctx.chain.has_untried_wallet() {
             self.retry_later(reason.clone());
         }
         Obstacle::NotBuilt(reason)
-    }
-
-    /// The slot is still free, where it is stable and at the top, and no variant exists: what was
-    /// set aside goes back, and the next reservation is planned anew with fewer payees.
-    async fn release_unbuilt(
-        &mut self,
-        payout: &Payout,
-        term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
-        let builds = self.lane.builds.of(payout);
-        let (reason, refused) = (builds.reason.clone(), builds.all_refused);
-        let released = self.release(payout, term, reason.clone()).await?;
-        let quarantine = self.ctx.config.payee_quarantine;
-        self.memory
-            .suspicion
-            .not_built(&payout.payees, refused, &reason, quarantine);
-        self.lane.builds = Builds::default();
-        self.refresh_quarantine();
-        self.retry_later(reason);
-        Ok(released)
     }
 }

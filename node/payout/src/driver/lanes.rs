@@ -81,8 +81,15 @@ impl Lane {
 }
 
 impl PayoutDriver {
-    /// Gives each lane a turn until one acts, beginning after the one that acted last.
+    /// Takes one step, and reports the payees that are excluded after it.
     pub(super) async fn take_turns(&mut self, term: u64) -> PayoutStep {
+        let step = self.rotate(term).await;
+        self.report_excluded();
+        step
+    }
+
+    /// Gives each lane a turn until one acts, beginning after the one that acted last.
+    async fn rotate(&mut self, term: u64) -> PayoutStep {
         let chain = &self.ctx.chain;
         if !chain.has_outputs() || chain.coin.params().open_payouts_max == 1 {
             return self.take_turn(term, Turn::Everything).await;
@@ -122,6 +129,7 @@ impl PayoutDriver {
         let step = self.take_turn(term, Turn::Payout(id)).await;
         self.alarms = self.alarms.scoped(0);
         let lane = replace(&mut self.lane, main_lane);
+        self.memory.suspicion.has_cancelled_payees |= matches!(step, PayoutStep::Released { .. });
         if let PayoutStep::Released { reason, .. } = &step
             && lane.retry.is_some()
         {

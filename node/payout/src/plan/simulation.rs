@@ -13,6 +13,7 @@ use crate::driver::insight::Insight;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
+use crate::plan::search::Search;
 use crate::plan::suspicion::Suspicion;
 use crate::plan::{Planned, Planner, Rules};
 
@@ -67,7 +68,7 @@ pub enum LeftOutReason {
     Held(String),
     /// The day's payouts may not take that much more.
     DailyLimit,
-    /// The wallet has refused to pay it, and with which words.
+    /// The wallet fails on it or no wallet can pay it, and why.
     Quarantined(String),
     /// The network fee is too much for the balance.
     FeeTooHigh,
@@ -103,6 +104,8 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
         defunct,
         ..
     } = insight;
+    // The driver's search can take minutes.
+    suspicion.estimates = Search::default();
     let now_ms = ctx.now_ms();
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
     let settings = snapshot.settings.clone().ok_or(Obstacle::NoSettings)?;
@@ -160,8 +163,7 @@ fn waits(
     if let Some(open) = snapshot.open.first().filter(|_| snapshot.is_full()) {
         waits.push(format!("payout {} is not final yet", open.id));
     }
-    let is_searching = !suspicion.suspects().is_empty();
-    let wait_ms = snapshot.due_in_ms(settings, is_searching, now_ms);
+    let wait_ms = snapshot.due_in_ms(settings, suspicion.is_urgent(), now_ms);
     if wait_ms > 0 {
         waits.push(Obstacle::NotDue(wait_ms).to_string());
     }

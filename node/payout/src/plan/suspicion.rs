@@ -1,9 +1,6 @@
-//! Which payees to be careful with: finds the one the wallet refuses, without keeping the others
-//! waiting.
+//! The payees that are excluded from payouts, and those that are paid apart from the others.
 //!
-//! When a payout to several payees is refused by the wallet, the next reservation takes half of
-//! them; a payout that is built clears its payees. A payee refused alone is left out for a while.
-//! All of this is derived state: a new leader begins without suspicion and finds out again.
+//! This is derived state: a new leader begins without it and finds the same payees again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,54 +8,95 @@ use std::time::Duration;
 use raftpool_ledger::command::Payee;
 use tokio::time::Instant;
 
+use super::search::Search;
+use crate::chain::Chain;
+
+/// Most payees that the alarm names.
+const NAMED_MAX: usize = 10;
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Suspicion {
     suspects: BTreeSet<String>,
     quarantined: BTreeMap<String, Quarantine>,
+    /// The payees of a cancelled payout wait for the next one. The ledger shows that only for its newest
+    /// payout, and a later one may be open.
+    pub(crate) has_cancelled_payees: bool,
+    /// Failed fee estimates of the next payout.
+    pub(crate) estimates: Search,
 }
 
 #[derive(Debug, Clone)]
 struct Quarantine {
-    until: Instant,
+    /// None for an address that no wallet can pay.
+    until: Option<Instant>,
     reason: String,
 }
 
 impl Suspicion {
-    /// Payees of a payout that was not built and then released.
-    pub(crate) fn not_built(
-        &mut self,
-        payees: &[Payee],
-        refused: bool,
-        reason: &str,
-        quarantine: Duration,
-    ) {
-        self.suspects = payees.iter().map(|payee| payee.address.clone()).collect();
-        if let [payee] = payees {
-            self.suspects.clear();
-            // Only a refusal says something about the payee; a wallet that does not answer is
-            // merely slow or gone.
-            if refused {
-                let until = Instant::now() + quarantine;
-                let entry = Quarantine {
-                    until,
-                    reason: reason.to_owned(),
-                };
-                self.quarantined.insert(payee.address.clone(), entry);
-            }
+    /// Whether an address may be a payee. One that the coin rejects is excluded from now on.
+    pub(crate) fn admit(&mut self, chain: &Chain, address: &str) -> bool {
+        if self.is_left_out(address) {
+            return false;
         }
+        if let Err(reason) = chain.coin.check_payee(address) {
+            let until = None;
+            self.quarantined
+                .insert(address.to_owned(), Quarantine { until, reason });
+            return false;
+        }
+        // What the pool earned itself stays in its balance, and needs no operator.
+        !chain.coin.is_pool(address)
+    }
+
+    /// Excludes a payee on whom the wallet fails, for at least `duration`.
+    pub(crate) fn quarantine(&mut self, address: &str, reason: String, duration: Duration) {
+        let until = Some(Instant::now() + duration);
+        self.suspects.remove(address);
+        self.quarantined
+            .insert(address.to_owned(), Quarantine { until, reason });
+    }
+
+    /// These payees fail together but not alone, so they are paid in smaller payouts.
+    pub(crate) fn split(&mut self, payees: impl Iterator<Item = String>) {
+        self.suspects = payees.collect();
     }
 
     /// Payees of a payout that was built.
     pub(crate) fn built(&mut self, payees: &[Payee]) {
+        let was_ordinary = self.suspects.is_empty();
         for payee in payees {
             self.suspects.remove(&payee.address);
         }
+        if was_ordinary {
+            self.end_quarantines();
+        }
+    }
+
+    /// Turns expired quarantines into suspects. This happens only after an ordinary payout or when none is
+    /// possible, so that retries never come before the other payees.
+    fn end_quarantines(&mut self) {
+        let now = Instant::now();
+        let is_over = |_: &String, it: &mut Quarantine| it.until.is_some_and(|until| until <= now);
+        let released = self.quarantined.extract_if(.., is_over);
+        self.suspects.extend(released.map(|(address, _)| address));
     }
 
     /// Suspects that are not in quarantine; the next payout takes half of these.
     pub(crate) fn suspects(&self) -> Vec<String> {
-        let free = |address: &&String| !self.quarantined.contains_key(*address);
+        let free = |address: &&String| !self.is_left_out(address);
         self.suspects.iter().filter(free).cloned().collect()
+    }
+
+    /// Whether the next payout is due whatever the interval.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.has_cancelled_payees || !self.suspects().is_empty()
+    }
+
+    /// No payout is possible. Suspects that cannot have one of their own must not block the ordinary one.
+    pub(crate) fn note_nothing_planned(&mut self) {
+        self.has_cancelled_payees &= !self.suspects.is_empty();
+        self.drop_suspects();
+        self.end_quarantines();
     }
 
     /// No suspect can be paid at the moment: back to the usual order.
@@ -66,16 +104,7 @@ impl Suspicion {
         self.suspects.clear();
     }
 
-    pub(crate) fn leave_out(&mut self, address: &str, reason: &str, quarantine: Duration) {
-        let until = Instant::now() + quarantine;
-        let entry = Quarantine {
-            until,
-            reason: reason.to_owned(),
-        };
-        self.quarantined.insert(address.to_owned(), entry);
-    }
-
-    /// What the wallet said of an address that is left out.
+    /// Why an address is excluded.
     pub(crate) fn why_left_out(&self, address: &str) -> Option<&str> {
         let quarantine = self.quarantined.get(address)?;
         Some(&quarantine.reason)
@@ -85,23 +114,32 @@ impl Suspicion {
         self.quarantined.contains_key(address)
     }
 
-    /// Ends quarantines that are over. Who comes out is tried apart from the others first, which
-    /// therefore need not be searched through again.
-    pub(crate) fn refresh(&mut self) {
-        let now = Instant::now();
-        let over = |_: &String, quarantine: &mut Quarantine| quarantine.until <= now;
-        let released = self.quarantined.extract_if(.., over);
-        self.suspects.extend(released.map(|(address, _)| address));
+    pub(crate) fn excluded(&self) -> Vec<String> {
+        self.quarantined.keys().cloned().collect()
     }
 
-    /// How many are left out, and a sentence for the operator, while there are any.
-    pub(crate) fn left_out(&self) -> Option<(usize, String)> {
-        let (address, first) = self.quarantined.first_key_value()?;
-        let payees = self.quarantined.len();
-        Some((
-            payees,
-            format!("{payees} excluded, including {address}: {}", first.reason),
-        ))
+    pub(crate) fn forget(&mut self, address: &str) {
+        self.quarantined.remove(address);
+    }
+
+    /// The text of the alarm, while any payee is excluded.
+    pub(crate) fn describe(&self) -> Option<String> {
+        let count = self.quarantined.len();
+        let named = self.quarantined.iter().take(NAMED_MAX);
+        let mut named: Vec<_> = named
+            .map(|(address, it)| format!("{address} ({})", it.reason))
+            .collect();
+        if count > NAMED_MAX {
+            let others = count - NAMED_MAX;
+            named.push(format!("{others} more (see `raftpool payout simulate`)"));
+        }
+        (count > 0).then(|| {
+            format!(
+                "{count} excluded from payouts: {}. Everybody else is paid. Use `raftpool payout \
+                 hold` to keep an address excluded, or move its balance",
+                named.join(", ")
+            )
+        })
     }
 }
 
@@ -109,37 +147,35 @@ impl Suspicion {
 mod tests {
     use super::*;
 
-    const HOUR: Duration = Duration::from_secs(3600);
-
-    fn payees(addresses: &[&str]) -> Vec<Payee> {
-        let payee = |address: &&str| Payee {
-            address: (*address).into(),
+    fn payee(address: &str) -> [Payee; 1] {
+        [Payee {
+            address: address.into(),
             ..Payee::default()
-        };
-        addresses.iter().map(payee).collect()
+        }]
     }
 
     #[test]
-    fn a_payee_refused_alone_is_left_out_for_a_while_and_then_tried_apart() {
+    fn an_expired_quarantine_ends_only_after_an_ordinary_payout() {
         let mut suspicion = Suspicion::default();
-        suspicion.not_built(&payees(&["a", "b"]), true, "no", HOUR);
-        assert_eq!(suspicion.suspects(), ["a", "b"]);
-        suspicion.built(&payees(&["a"]));
-        assert_eq!(suspicion.suspects(), ["b"]);
-        suspicion.not_built(&payees(&["b"]), true, "no such account", HOUR);
-        suspicion.refresh();
-        assert!(suspicion.suspects().is_empty() && suspicion.is_left_out("b"));
-        assert!(suspicion.left_out().unwrap().1.contains("no such account"));
-        suspicion.leave_out("b", "for no time at all", Duration::ZERO);
-        suspicion.refresh();
-        assert!(!suspicion.is_left_out("b"));
-        assert_eq!(suspicion.suspects(), ["b"]);
+        suspicion.quarantine("a", "expired".into(), Duration::ZERO);
+        suspicion.quarantine("b", "recent".into(), Duration::from_secs(3600));
+        suspicion.split(["c".to_owned()].into_iter());
+        suspicion.built(&payee("c"));
+        assert_eq!(suspicion.excluded(), ["a", "b"]);
+        suspicion.built(&payee("d"));
+        assert_eq!(suspicion.excluded(), ["b"]);
+        assert_eq!(suspicion.suspects(), ["a"]);
     }
 
     #[test]
-    fn a_wallet_that_does_not_answer_puts_nobody_in_quarantine() {
+    fn the_alarm_names_the_first_payees_and_counts_the_rest() {
         let mut suspicion = Suspicion::default();
-        suspicion.not_built(&payees(&["a"]), false, "timed out", HOUR);
-        assert!(!suspicion.is_left_out("a"));
+        assert_eq!(suspicion.describe(), None);
+        for number in 10..22 {
+            suspicion.quarantine(&format!("m{number}"), "no".into(), Duration::ZERO);
+        }
+        let text = suspicion.describe().unwrap();
+        assert!(text.starts_with("12 excluded from payouts: m10 (no), "));
+        assert!(text.contains("m19 (no), 2 more"), "{text}");
     }
 }

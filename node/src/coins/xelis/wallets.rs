@@ -3,7 +3,9 @@
 //! [`peer_wallets`] presents each other member's wallet as a [`raftpool_chain::Wallet`].
 //! [`WalletServer`] is the other end. It signs only the open payout of its own ledger, and only for the
 //! leader, so a node gains no power over a wallet that it does not have through the ledger already.
+//! The leader may also probe any address, but does not receive that transaction.
 
+mod failure;
 mod peer;
 mod server;
 

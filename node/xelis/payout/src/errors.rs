@@ -1,8 +1,7 @@
 //! Why a call failed, and who can do something about it.
 //!
-//! A payee is suspected only when the wallet names a reason that lies in a payee. All else is the
-//! wallet's own trouble, also what it has no name for: a damaged database, a balance that it cannot
-//! read, a daemon that it has lost. Leaving payees out for that would punish whoever came last.
+//! The kind never excludes a payee by itself; it decides how soon and with which amounts the payout
+//! service probes the payees.
 
 use raftpool_chain::ChainError;
 use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};

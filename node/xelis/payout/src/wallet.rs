@@ -29,6 +29,13 @@ impl XelisWallet {
             amount_atomic,
         })
     }
+
+    fn transfers(&self, payout: &Payout) -> Result<Vec<Transfer>, WalletError> {
+        let payees = payout.payees.iter();
+        payees
+            .map(|payee| self.transfer(&payee.address, payee.transfer_atomic))
+            .collect()
+    }
 }
 
 impl Wallet for XelisWallet {
@@ -54,6 +61,14 @@ impl Wallet for XelisWallet {
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
         Box::pin(async move { self.wallet.balance_atomic().await.map_err(wallet_error) })
+    }
+
+    fn nonce(&self) -> BoxFuture<'_, Result<Option<u64>, WalletError>> {
+        Box::pin(async move { self.wallet.nonce().await.map(Some).map_err(wallet_error) })
+    }
+
+    fn rescan(&self, from: u64) -> BoxFuture<'_, Result<(), WalletError>> {
+        Box::pin(async move { self.wallet.rescan(from).await.map_err(wallet_error) })
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
@@ -89,17 +104,25 @@ impl Wallet for XelisWallet {
         })
     }
 
+    fn probe<'a>(
+        &'a self,
+        payout: &'a Payout,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<(), WalletError>> {
+        Box::pin(async move {
+            let transfers = self.transfers(payout)?;
+            let probed = self.wallet.probe(&transfers, payout.nonce, fee_atomic);
+            probed.await.map_err(wallet_error)
+        })
+    }
+
     fn build<'a>(
         &'a self,
         payout: &'a Payout,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
-            let transfers = payout
-                .payees
-                .iter()
-                .map(|it| self.transfer(&it.address, it.transfer_atomic));
-            let transfers = transfers.collect::<Result<Vec<_>, _>>()?;
+            let transfers = self.transfers(payout)?;
             let built = self
                 .wallet
                 .build(&transfers, payout.nonce, fee_atomic)

@@ -15,17 +15,16 @@ use raftpool_proto::node::{
     NodeRequest, NodeResponse, Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletTransfer,
     WalletTransfers,
 };
+use raftpool_raft::AskError;
 use raftpool_xelis_payout::PeerWallets;
 
-use super::on_wire;
+use super::{failure, on_wire};
 use crate::coins::AskPeers;
 
 /// For a call that the wallet answers from memory.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// For an estimate or a build, which take seconds for 255 payees.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(60);
-/// The JSON-RPC code of the wallet's rejections.
-const REJECTED: i64 = -32004;
 
 /// The wallets of whoever the other members are at the time.
 pub(in crate::coins) fn peer_wallets(peers: Arc<dyn AskPeers>) -> PeerWallets {
@@ -52,7 +51,7 @@ impl PeerWallet {
         read: fn(Answer) -> Option<T>,
     ) -> BoxFuture<'_, Result<T, ChainError>> {
         let timeout = match call {
-            Call::Build(_) | Call::EstimateFee(_) => BUILD_TIMEOUT,
+            Call::Build(_) | Call::Probe(_) | Call::EstimateFee(_) => BUILD_TIMEOUT,
             _ => READ_TIMEOUT,
         };
         let request = NodeRequest {
@@ -61,23 +60,29 @@ impl PeerWallet {
         Box::pin(async move {
             let request = request.encode_to_vec().into();
             let response = self.peers.ask(self.node_id, request, timeout).await;
-            let response = response.map_err(|error| self.failed(method, &error.to_string()))?;
+            let response = response.map_err(|error| self.not_answered(method, error))?;
             let answer = match NodeResponse::decode(response).map(|decoded| decoded.response) {
                 Ok(Some(Response::Wallet(response))) => response.answer,
                 _ => None,
             };
             if let Some(Answer::Rejected(rejection)) = answer {
-                return Err(ChainError::Rpc {
-                    endpoint: self.name(),
-                    method,
-                    code: REJECTED,
-                    kind: rejection.kind,
-                    message: rejection.message,
-                });
+                return Err(failure::decode(self.name(), method, rejection));
             }
             let unreadable = || self.failed(method, "cannot decode the response");
             answer.and_then(read).ok_or_else(unreadable)
         })
+    }
+
+    /// A wallet that hangs can outlast the request to its node.
+    fn not_answered(&self, method: &'static str, error: AskError) -> ChainError {
+        match error {
+            AskError::NoAnswer(problem) => ChainError::ConnectionLost {
+                endpoint: self.name(),
+                method,
+                source: problem.into(),
+            },
+            error => self.failed(method, &error.to_string()),
+        }
     }
 
     fn failed(&self, method: &'static str, problem: &str) -> ChainError {
@@ -138,6 +143,16 @@ impl Wallet for PeerWallet {
         self.call("get_balance", Call::Balance(Nothing {}), number)
     }
 
+    fn nonce(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
+        self.call("get_nonce", Call::Nonce(Nothing {}), number)
+    }
+
+    fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>> {
+        self.call("rescan", Call::Rescan(from_topoheight), |answer| {
+            matches!(answer, Answer::Done(_)).then_some(())
+        })
+    }
+
     fn spends(&self, _: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
         self.only_local("list_transactions")
     }
@@ -154,6 +169,22 @@ impl Wallet for PeerWallet {
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {
         let call = Call::ClearTransactionCache(Nothing {});
         self.call("clear_tx_cache", call, |answer| {
+            matches!(answer, Answer::Done(_)).then_some(())
+        })
+    }
+
+    fn probe<'a>(
+        &'a self,
+        transfers: &'a [Transfer],
+        nonce: u64,
+        fee_atomic: u64,
+    ) -> BoxFuture<'a, Result<(), ChainError>> {
+        let call = Call::Probe(WalletBuild {
+            transfers: write(transfers),
+            nonce,
+            fee_atomic,
+        });
+        self.call("build_transaction", call, |answer| {
             matches!(answer, Answer::Done(_)).then_some(())
         })
     }

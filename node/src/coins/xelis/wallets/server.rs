@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, BuiltTransaction, ChainError, Network, Transfer, Wallet};
+use raftpool_chain::{Address, BuiltTransaction, Network, Transfer, Wallet};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_proto::node::wallet_request::Call;
 use raftpool_proto::node::wallet_response::Answer;
 use raftpool_proto::node::{
-    Nothing, Refusal, WalletBuild, WalletBuilt, WalletRequest, WalletResponse, WalletTransfer,
+    Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletResponse, WalletTransfer,
 };
 use tokio::sync::Semaphore;
 
-use super::on_wire;
+use super::{failure, on_wire};
 
 /// Requests that the wallet works on at once.
 const REQUESTS_MAX: usize = 8;
@@ -44,7 +44,7 @@ impl WalletServer {
     }
 
     /// # Errors
-    /// In words, when the request is not allowed or the wallet did not respond.
+    /// In words, when the request is not allowed or the failure has no kind.
     pub(in crate::coins) async fn answer(
         &self,
         from_node: u64,
@@ -55,7 +55,10 @@ impl WalletServer {
             .places
             .try_acquire()
             .map_err(|_| "the wallet is busy")?;
-        let is_reserved = matches!(call, Call::Build(_) | Call::ClearTransactionCache(_));
+        let is_reserved = matches!(
+            call,
+            Call::Build(_) | Call::Probe(_) | Call::ClearTransactionCache(_)
+        );
         if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
@@ -64,6 +67,11 @@ impl WalletServer {
             Call::Address(_) => wallet.address().await.map(Answer::Address),
             Call::IsOnline(_) => wallet.is_online().await.map(Answer::IsOnline),
             Call::Topoheight(_) => wallet.topoheight().await.map(Answer::Number),
+            Call::Nonce(_) => wallet.nonce().await.map(Answer::Number),
+            Call::Rescan(from_topoheight) => {
+                let begun = wallet.rescan(from_topoheight).await;
+                begun.map(|()| Answer::Done(Nothing {}))
+            }
             Call::Balance(_) => wallet.balance_atomic().await.map(Answer::Number),
             Call::EstimateFee(asked) => {
                 let transfers = self.transfers(&asked.transfers)?;
@@ -73,6 +81,12 @@ impl WalletServer {
             Call::ClearTransactionCache(_) => {
                 let cleared = wallet.clear_transaction_cache().await;
                 cleared.map(|()| Answer::Done(Nothing {}))
+            }
+            // The transaction never leaves this node, so it need not match a payout.
+            Call::Probe(build) => {
+                let transfers = self.transfers(&build.transfers)?;
+                let probed = wallet.probe(&transfers, build.nonce, build.fee_atomic);
+                probed.await.map(|()| Answer::Done(Nothing {}))
             }
             Call::Build(build) => {
                 self.check_recorded(&build).await?;
@@ -90,10 +104,7 @@ impl WalletServer {
         };
         let answer = match answer {
             Ok(answer) => answer,
-            Err(ChainError::Rpc { kind, message, .. }) => {
-                Answer::Rejected(Refusal { kind, message })
-            }
-            Err(error) => return Err(error.with_causes()),
+            Err(error) => Answer::Rejected(failure::encode(error)?),
         };
         Ok(WalletResponse {
             answer: Some(answer),

@@ -185,6 +185,7 @@ async fn a_pool_whose_wallet_holds_just_its_blocks_is_solvent() {
         .insert(unordered, (height, pool));
     world.record(unordered, height, &miner(2));
     world.record(Hash([6; 32]), height, &miner(2));
+    assert!(driver.step().await.to_string().contains("rescanning"));
     assert!(driver.step().await.acted());
     world.finish(&mut driver).await;
     assert_eq!(driver.alarms(), []);

@@ -1,0 +1,126 @@
+//! No payee delays another's payout while several payouts are open (promise P9).
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_ledger::view::PayoutStatus;
+use tokio::time::sleep;
+
+use super::chain::{Fake, STABILITY};
+use super::world::{REWARD, World};
+use crate::AlarmKind;
+
+/// How the wallet fails on a payee.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Fault {
+    strikes_estimate: bool,
+    kind: WalletErrorKind,
+    delay: Duration,
+    /// It fails only in a transaction with other payees.
+    needs_company: bool,
+}
+
+/// Fails as the wallet does for the first of these payees that has a fault.
+pub(super) async fn strike(
+    fake: &Fake,
+    is_estimate: bool,
+    payees: Vec<String>,
+) -> Result<(), WalletError> {
+    let strikes =
+        |it: &Fault| it.strikes_estimate == is_estimate && (!it.needs_company || payees.len() > 1);
+    let fault_of = |payee: &String| fake.0.lock().faults.get(payee).copied().filter(strikes);
+    let Some(fault) = payees.iter().find_map(fault_of) else {
+        return Ok(());
+    };
+    sleep(fault.delay).await;
+    Err(WalletError {
+        kind: fault.kind,
+        message: "no".into(),
+    })
+}
+
+/// A number below `bound`, from a linear congruential generator.
+fn draw(state: &mut u64, bound: u64) -> u64 {
+    *state = state.wrapping_mul(6_364_136_223_846_793_005);
+    *state = state.wrapping_add(1_442_695_040_888_963_407);
+    (*state >> 33) % bound
+}
+
+fn draw_fault(random: &mut u64) -> Fault {
+    let (kind, seconds) = [
+        (WalletErrorKind::Payee, 0),
+        (WalletErrorKind::Other, 0),
+        (WalletErrorKind::TooSlow, 0),
+        (WalletErrorKind::TooSlow, 15),
+    ][draw(random, 4) as usize];
+    Fault {
+        strikes_estimate: draw(random, 2) == 0,
+        kind,
+        delay: Duration::from_secs(seconds),
+        needs_company: draw(random, 5) == 0,
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
+    #[allow(clippy::disallowed_methods)]
+    let first: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(1, |text| text.parse().unwrap());
+    for seed in first..first + 40 {
+        let random = &mut { seed };
+        let count = 2 + draw(random, 9);
+        let (innocent, percent) = (1 + draw(random, count), draw(random, 100));
+        let mut faults = BTreeMap::new();
+        for number in (1..=count).filter(|number| *number != innocent) {
+            if draw(random, 100) < percent {
+                faults.insert(format!("miner{number}"), draw_fault(random));
+            }
+        }
+        let world = World::owing(count);
+        world.chain().faults = faults.clone();
+        let mut leader = world.leader(None);
+        world.run(&mut leader, 15 * STABILITY).await;
+
+        let case = format!("seed {seed}: {faults:?}, {:?}", leader.alarm_details());
+        faults.retain(|_, fault| !fault.needs_company);
+        assert_eq!(world.open(), [], "{case}");
+        assert!(world.view(|view| view.verify()).is_empty(), "{case}");
+        let alarms = leader.alarm_details().concat();
+        for miner in world.view(|view| view.miners(None, usize::MAX)) {
+            let chain = world.chain();
+            let transfers = chain.executed.iter().flat_map(|(tx, _)| &tx.transfers);
+            let received = transfers.filter(|it| it.0 == miner.address);
+            let received = Vec::from_iter(received.map(|it| it.1));
+            let is_named = alarms.contains(&format!("{} (", miner.address));
+            let expected = match faults.contains_key(&miner.address) {
+                true => (vec![], true, true),
+                false => (vec![miner.paid_atomic], false, false),
+            };
+            let found = (received, miner.balance_atomic == REWARD, is_named);
+            assert_eq!(found, expected, "{} in {case}", miner.address);
+        }
+        let expected = (!faults.is_empty()).then_some(AlarmKind::PayeeQuarantined);
+        assert_eq!(leader.alarms(), Vec::from_iter(expected), "{case}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wallet_that_fails_for_everybody_keeps_its_payouts_and_blames_no_payee() {
+    let world = World::owing(5);
+    let fault = Fault {
+        strikes_estimate: false,
+        kind: WalletErrorKind::Payee,
+        delay: Duration::ZERO,
+        needs_company: false,
+    };
+    let faults = (1..=5).map(|number| (format!("miner{number}"), fault));
+    world.chain().faults = faults.collect();
+    let mut leader = world.leader(None);
+    world.run(&mut leader, STABILITY).await;
+    assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
+    let payouts = world.view(|view| view.payouts(None, usize::MAX));
+    assert!(payouts.iter().all(|it| it.status == PayoutStatus::Reserved));
+    world.chain().faults.clear();
+    world.run(&mut leader, 2 * STABILITY).await;
+    world.check_paid_once();
+}

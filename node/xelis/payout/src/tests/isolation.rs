@@ -1,0 +1,365 @@
+//! No payee delays another's payout, however the wallet fails on it (promise P9).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use raftpool_chain::{Address, ChainError, Network, Transfer};
+use raftpool_ledger::Outcome;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, MoveFunds, Payee, ReservePayout, Settings};
+use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout::{AlarmKind, PayoutConfig};
+use tokio::time::{advance, sleep};
+
+use super::endpoints::WalletState;
+use super::fixtures::{Random, THRESHOLD, address, miner, pool, settings};
+use super::world::{Node, World};
+
+const AMOUNT: u64 = 500_000;
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How a wallet fails on a payee.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fault {
+    /// An error of this kind.
+    Rejects(&'static str),
+    DropsConnection,
+    Hangs,
+    /// It drops the connection, and is unusable until it is restarted.
+    Crashes,
+}
+
+/// The wallet method that a fault strikes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Method {
+    Estimate,
+    Build,
+}
+
+const FAULTS: [Fault; 5] = [
+    Fault::Rejects("SENDER_IS_RECEIVER"),
+    Fault::Rejects("UNSPECIFIED"),
+    Fault::DropsConnection,
+    Fault::Hangs,
+    Fault::Crashes,
+];
+const METHODS: [Method; 2] = [Method::Estimate, Method::Build];
+
+/// Fails as the wallet does for the first of these payees that has a fault.
+pub(super) async fn strike(
+    state: &Mutex<WalletState>,
+    called: Method,
+    transfers: &[Transfer],
+) -> Result<(), ChainError> {
+    let (endpoint, method) = ("fake".to_owned(), "a method");
+    let fault = {
+        let state = state.lock();
+        let payees = transfers.iter().map(|it| it.destination.as_str());
+        let mut faults = payees.filter_map(|payee| state.faults.get(payee));
+        let fault = faults.find(|it| it.0 == called).map(|it| it.1);
+        fault.or(state.is_offline.then_some(Fault::DropsConnection))
+    };
+    Err(match fault {
+        None => return Ok(()),
+        Some(Fault::Rejects(kind)) => ChainError::Rpc {
+            endpoint,
+            method,
+            code: -32004,
+            kind: kind.into(),
+            message: "no".into(),
+        },
+        Some(Fault::Hangs) => {
+            sleep(TIMEOUT).await;
+            ChainError::TimedOut {
+                endpoint,
+                method,
+                timeout_ms: 60_000,
+            }
+        }
+        Some(fault @ (Fault::DropsConnection | Fault::Crashes)) => {
+            state.lock().is_offline |= fault == Fault::Crashes;
+            ChainError::ConnectionLost {
+                endpoint,
+                method,
+                source: "reset".into(),
+            }
+        }
+    })
+}
+
+/// A pool with the default timing that owes these miners, the first one most.
+fn owing(miners: &[String], payout_payees_max: u32) -> World {
+    let mut world = World::with(Settings {
+        payout_payees_max,
+        ..settings()
+    });
+    world.config = PayoutConfig {
+        // Longer than any test, so that the alarm names every faulty payee at the end.
+        payee_quarantine: Duration::from_secs(1_000_000),
+        ..PayoutConfig::default()
+    };
+    for (miner, less) in miners.iter().zip(0..) {
+        world.credit(miner, AMOUNT - less);
+    }
+    world
+}
+
+fn miners(count: u64) -> Vec<String> {
+    (1..=count).map(miner).collect()
+}
+
+fn wallets(world: &World) -> impl Iterator<Item = &Arc<Mutex<WalletState>>> {
+    world.peer_wallets.iter().chain([&world.wallet])
+}
+
+fn set_faults(world: &World, faults: &BTreeMap<String, (Method, Fault)>) {
+    for wallet in wallets(world) {
+        wallet.lock().faults = faults.clone();
+    }
+}
+
+/// One step, after which crashed wallets are back and any pause between two attempts is over.
+async fn step(world: &World, driver: &mut Node<PayoutDriver>) {
+    if !driver.step().await.acted() {
+        advance(world.config.retry_interval).await;
+        world.mine(6);
+        world.clock.advance(1_000);
+    }
+    for wallet in wallets(world) {
+        wallet.lock().is_offline = false;
+    }
+}
+
+fn quarantine_alarm(driver: &Node<PayoutDriver>) -> String {
+    let mut alarms = driver.alarms.list().into_iter();
+    let alarm = alarms.find(|alarm| alarm.kind == AlarmKind::PayeeQuarantined);
+    alarm.map(|alarm| alarm.detail).unwrap_or_default()
+}
+
+/// Runs until exactly the faulty miners are unpaid and quarantined.
+async fn check_isolated(
+    world: &World,
+    driver: &mut Node<PayoutDriver>,
+    all: &[String],
+    faulty: &[&String],
+    case: &str,
+) {
+    let is_settled =
+        |address: &String| faulty.contains(&address) == (world.miner(address).paid_atomic == 0);
+    let expected = format!("{} excluded", faulty.len());
+    let mut steps = 0;
+    while world.open().is_some()
+        || !all.iter().all(is_settled)
+        || (!faulty.is_empty() && !quarantine_alarm(driver).starts_with(&expected))
+    {
+        assert!(steps < 600, "{case}: {:?}", driver.alarms.list());
+        step(world, driver).await;
+        steps += 1;
+        let alarm = quarantine_alarm(driver);
+        let mut innocent = all.iter().filter(|it| !faulty.contains(it));
+        assert!(innocent.all(|it| !alarm.contains(it)), "{case}: {alarm}");
+    }
+    world.check_books();
+    let alarm = quarantine_alarm(driver);
+    let named = faulty.iter().filter(|it| alarm.contains(it.as_str()));
+    assert_eq!(named.count(), faulty.len().min(10), "{case}: {alarm}");
+    let chain = world.chain.lock();
+    for address in all {
+        let transfers = chain.executed().flat_map(|tx| &tx.transfers);
+        let received = transfers.filter(|(to, _)| to == address).count();
+        assert_eq!(received, usize::from(!faulty.contains(&address)), "{case}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn everybody_else_is_paid_within_ten_steps_however_the_wallet_fails_on_a_payee() {
+    let cases = METHODS
+        .iter()
+        .flat_map(|&it| FAULTS.map(|fault| (it, fault)));
+    for (fault, has_wallet) in cases.flat_map(|fault| [(fault, true), (fault, false)]) {
+        let (case, all) = (format!("{fault:?}, own wallet: {has_wallet}"), miners(8));
+        let mut world = owing(&all, 255);
+        (world.has_wallet, world.peer_wallets) = (has_wallet, vec![Arc::default()]);
+        world.peer_wallets.push(Arc::default());
+        set_faults(&world, &BTreeMap::from([(miner(1), fault)]));
+        let mut driver = world.driver();
+        let mut steps = 0;
+        while world.chain.lock().submitted.is_empty() {
+            assert!(steps < 10, "{case}: {:?}", driver.alarms.list());
+            step(&world, &mut driver).await;
+            steps += 1;
+        }
+        assert_eq!(world.open().unwrap().payees.len(), 7, "{case}");
+        check_isolated(&world, &mut driver, &all, &[&all[0]], &case).await;
+        assert_eq!(driver.alarms(), [AlarmKind::PayeeQuarantined], "{case}");
+        assert!(quarantine_alarm(&driver).contains("raftpool payout hold"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_payout_with_a_faulty_payee_is_cancelled_only_once() {
+    let all = miners(255);
+    let world = owing(&all, 255);
+    let fault = (Method::Build, Fault::DropsConnection);
+    set_faults(&world, &BTreeMap::from([(miner(100), fault)]));
+    let mut driver = world.driver();
+    for _ in 0..8 {
+        step(&world, &mut driver).await;
+    }
+    assert!(!world.chain.lock().submitted.is_empty());
+    let sizes = Vec::from_iter(world.payouts().iter().map(|it| it.payees.len()));
+    assert_eq!(sizes, [254, 255]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
+    #[allow(clippy::disallowed_methods)]
+    let first: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(1, |text| text.parse().unwrap());
+    for seed in first..first + 40 {
+        let mut random = Random::new(seed);
+        let all = miners(2 + random.below(20));
+        let mut world = owing(&all, [1, 3, 8, 255][random.below(4) as usize]);
+        let peers = random.below(3);
+        world.peer_wallets = (0..peers).map(|_| Arc::default()).collect();
+        world.has_wallet = peers == 0 || random.chance(500);
+        let (innocent, per_mille) = (random.below(all.len() as u64), random.below(1_000));
+        let mut faults = BTreeMap::new();
+        for (address, number) in all.iter().zip(0..) {
+            if number != innocent && random.chance(per_mille) {
+                let method = METHODS[random.below(2) as usize];
+                faults.insert(address.clone(), (method, FAULTS[random.below(5) as usize]));
+            }
+        }
+        set_faults(&world, &faults);
+        // A first leader loses what it has found out.
+        let mut driver = world.driver();
+        for _ in 0..random.below(12) {
+            step(&world, &mut driver).await;
+        }
+        world.next_term();
+        let (faulty, case) = (Vec::from_iter(faults.keys()), format!("seed {seed}"));
+        check_isolated(&world, &mut world.driver(), &all, &faulty, &case).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wallet_that_fails_for_everybody_quarantines_nobody_whenever_it_recovers() {
+    let cases = METHODS
+        .iter()
+        .flat_map(|&it| FAULTS.map(|fault| (it, fault)));
+    for (fault, steps) in cases.flat_map(|fault| [4, 5, 20].map(|steps| (fault, steps))) {
+        let (case, all) = (format!("{fault:?} for {steps} steps"), miners(4));
+        let world = owing(&all, 255);
+        set_faults(&world, &all.iter().map(|it| (it.clone(), fault)).collect());
+        let mut driver = world.driver();
+        for _ in 0..steps {
+            step(&world, &mut driver).await;
+            assert_eq!(quarantine_alarm(&driver), "", "{case}");
+        }
+        set_faults(&world, &BTreeMap::new());
+        check_isolated(&world, &mut driver, &all, &[], &case).await;
+        assert_eq!((driver.alarms(), world.payouts().len()), (vec![], 1));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_quarantined_payee_is_retried_after_the_others_and_paid_once_it_can_be() {
+    let all = miners(3);
+    let mut world = owing(&all, 255);
+    world.config.payee_quarantine = Duration::ZERO;
+    let fault = (Method::Build, Fault::DropsConnection);
+    set_faults(&world, &BTreeMap::from([(miner(1), fault)]));
+    let mut driver = world.driver();
+    for _ in 0..40 {
+        step(&world, &mut driver).await;
+    }
+    assert_eq!(world.confirmed()[0].id, 2);
+    assert_eq!(world.payouts()[0].payees.len(), 1);
+    set_faults(&world, &BTreeMap::new());
+    check_isolated(&world, &mut driver, &all, &[], "repaired").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retried_payee_that_cannot_afford_its_own_payout_does_not_block_the_others() {
+    let mut world = owing(&miners(2), 255);
+    world.config.payee_quarantine = Duration::ZERO;
+    world.credit(&miner(3), THRESHOLD);
+    // A third of this fee is less than a tenth of the small balance, and the whole fee is more.
+    world.wallet.lock().extra_fee = THRESHOLD / 10;
+    let fault = (Method::Build, Fault::DropsConnection);
+    set_faults(&world, &BTreeMap::from([(miner(3), fault)]));
+    let mut driver = world.driver();
+    for _ in 0..30 {
+        step(&world, &mut driver).await;
+    }
+    world.credit(&miner(4), AMOUNT);
+    for _ in 0..30 {
+        step(&world, &mut driver).await;
+    }
+    assert!(world.miner(&miner(4)).paid_atomic > 0);
+}
+
+fn integrated(plain: &Address, data: &[u8]) -> String {
+    let address = Address::with_data(*plain.public_key(), data.to_vec(), Network::Devnet);
+    address.unwrap().as_str().to_owned()
+}
+
+/// An address with the 128-bit number 1.
+fn wide(number: u64) -> String {
+    let data = [&[0, 6][..], &1_u128.to_be_bytes()].concat();
+    integrated(&address(number), &data)
+}
+
+#[tokio::test(start_paused = true)]
+async fn balances_of_128_bit_addresses_are_named_until_they_are_moved() {
+    let all = [wide(1), miner(2), wide(3)];
+    let world = owing(&all[..2], 255);
+    world.credit(&all[2], THRESHOLD - 1);
+    let mut driver = world.driver();
+    check_isolated(&world, &mut driver, &all, &[&all[0], &all[2]], "128 bits").await;
+    assert!(quarantine_alarm(&driver).contains("128-bit"));
+    assert_eq!(world.wallet.lock().builds, 1);
+    for address in [&all[0], &all[2]] {
+        let debit = MoveFunds {
+            from: Account::Mature.into(),
+            to: Account::FeesPplns.into(),
+            miner: address.clone(),
+            amount_atomic: world.miner(address).balance_atomic,
+            reason: "unpayable".into(),
+            ..MoveFunds::default()
+        };
+        assert_eq!(world.propose(Body::MoveFunds(debit)), Outcome::Done);
+    }
+    driver.step().await;
+    assert_eq!(driver.alarms(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payout_that_an_earlier_version_reserved_for_an_unpayable_address_is_cancelled() {
+    for unpayable in [wide(1), integrated(&pool(), &[0, 2, 7])] {
+        let all = [unpayable, miner(2)];
+        let world = owing(&all, 255);
+        let payee = |address: &String| Payee {
+            address: address.clone(),
+            debit_atomic: THRESHOLD,
+            transfer_atomic: THRESHOLD - 1_000,
+        };
+        let reserve = ReservePayout {
+            payout_id: 1,
+            term: 1,
+            payees: all.iter().map(payee).collect(),
+            ..ReservePayout::default()
+        };
+        assert_eq!(world.propose(Body::ReservePayout(reserve)), Outcome::Done);
+        let mut driver = world.driver();
+        for _ in 0..20 {
+            step(&world, &mut driver).await;
+        }
+        world.check_books();
+        assert_eq!(world.wallet.lock().builds, 1);
+        assert_eq!(world.miner(&all[0]).balance_atomic, AMOUNT);
+        assert!(world.miner(&all[1]).paid_atomic > 0);
+    }
+}
