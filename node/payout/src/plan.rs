@@ -194,7 +194,7 @@ impl Planner<'_> {
     ) -> Result<Planned, Obstacle> {
         let mut planned = Err(Obstacle::NothingPayable);
         for claims in attempts {
-            planned = self.plan_within(rules, wallet, claims).await;
+            planned = self.plan_affordable(rules, wallet, claims).await;
             if !matches!(
                 planned,
                 Err(Obstacle::FundsLocked | Obstacle::NothingPayable)
@@ -207,6 +207,34 @@ impl Planner<'_> {
             Err(Obstacle::FundsLocked) => {}
             Err(obstacle) if obstacle.is_rest() => self.suspicion.note_nothing_planned(),
             Err(_) => {}
+        }
+        planned
+    }
+
+    /// A payee that needs its own transaction may be unable to bear the whole fee, while smaller balances
+    /// can share one. It is then passed over (promise P9).
+    async fn plan_affordable(
+        &mut self,
+        rules: &Rules,
+        wallet: &PoolWallet,
+        claims: &Claims,
+    ) -> Result<Planned, Obstacle> {
+        let mut planned = self.plan_within(rules, wallet, claims).await;
+        let may_share = rules.payees_max > 1 && self.suspicion.suspects().is_empty();
+        let mut rest = claims.clone();
+        for _ in 0..batch::SKIPPED_MAX {
+            if !may_share || !matches!(planned, Err(Obstacle::FeesTooHigh { .. })) {
+                break;
+            }
+            let (candidates, ..) = self.choose(rules, &rest)?;
+            let [(address, _)] = &candidates[..] else {
+                break;
+            };
+            rest.payees.insert(address.clone());
+            match self.plan_within(rules, wallet, &rest).await {
+                Err(Obstacle::NothingPayable) => break,
+                result => planned = result,
+            }
         }
         planned
     }

@@ -11,7 +11,7 @@ use raftpool_ledger::view::Payout;
 use crate::driver::snapshot::LedgerSnapshot;
 
 /// The restrictions on one attempt to plan a payout. A chain with nonces has none.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Claims {
     pub(crate) anchor: Option<Input>,
     pub(crate) inputs: BTreeSet<Input>,

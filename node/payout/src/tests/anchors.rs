@@ -1,5 +1,8 @@
 //! When the daemon is asked about an anchor, and who shares a transaction.
 
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::testing::change_settings;
+
 use super::chain::STABILITY;
 use super::world::World;
 use crate::testing::queries;
@@ -51,4 +54,24 @@ async fn a_payee_that_needs_its_own_transaction_does_not_end_a_batch() {
     assert_eq!(sizes, [1, 1, 3]);
     world.run(&mut leader, 2 * STABILITY).await;
     world.check_paid_once();
+}
+
+#[tokio::test]
+async fn a_payee_that_cannot_bear_its_own_transaction_does_not_delay_smaller_balances() {
+    let world = World::owing(0);
+    world.done(change_settings(Settings {
+        payout_threshold_atomic: 100,
+        ..world.view(|view| view.settings()).unwrap()
+    }));
+    world.credit_amount("alone1", 1_500);
+    world.credit_amount("alone2", 1_500);
+    for miner in ["b1", "b2", "b3"] {
+        world.credit_amount(miner, 1_400);
+    }
+    world.chain().mine(100);
+    world.leader(None).work().await;
+    let payees = world.open().into_iter().flat_map(|payout| payout.payees);
+    let mut paid = Vec::from_iter(payees.map(|payee| payee.address));
+    paid.sort_unstable();
+    assert_eq!(paid, ["b1", "b2", "b3"]);
 }

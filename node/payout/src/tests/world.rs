@@ -109,13 +109,17 @@ impl World {
     }
 
     pub(super) fn credit(&self, miner: &str) {
-        let hash = self.chain().receive(REWARD);
+        self.credit_amount(miner, REWARD);
+    }
+
+    pub(super) fn credit_amount(&self, miner: &str, amount_atomic: u64) {
+        let hash = self.chain().receive(amount_atomic);
         let share = Share {
             scheme: Scheme::Solo.into(),
             ..sample_share(miner, 1_000, 10)
         };
         self.done(record_block(hash, share.height, share));
-        self.done(settle_block(hash, REWARD, 1));
+        self.done(settle_block(hash, amount_atomic, 1));
     }
 
     pub(super) fn chain(&self) -> MutexGuard<'_, State> {
