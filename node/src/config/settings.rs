@@ -30,13 +30,13 @@ impl CoinConfig {
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
         let section = self.sections.settings.clone();
         let mut settings = section.held(pool.network, pool.address);
-        let pool_address = settings.pool_address.clone();
-        let canonical = |typed: &str| -> Result<String, String> {
-            let address = addresses.canonical(trimmed(typed))?;
-            addresses.check_payee(&address, &pool_address)?;
-            Ok(address)
-        };
+        let canonical = |typed: &str| addresses.canonical(trimmed(typed));
         spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
+        for recipient in settings.fee_recipients_bps.keys() {
+            let checked = addresses.check_payee(recipient, &settings.pool_address);
+            checked
+                .map_err(|error| invalid(format!("fee_recipients_bps: {recipient}: {error}")))?;
+        }
         let has_pool_wide = settings.registration != 0 || settings.operator_second_factor != 0;
         if has_pool_wide && !params.id.is_default() {
             return Err(invalid(

@@ -1,7 +1,7 @@
 //! Validates the addresses that an operator's change credits, because the ledger cannot parse them.
 
+use raftpool_ledger::command::Account;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, Settings};
 
 use super::body::Answer;
 use super::changes::Admin;
@@ -19,8 +19,7 @@ pub(super) async fn check(admin: &Admin, body: &Body) -> Answer<()> {
     };
     if matches!(body, Body::ChangeSettings(_)) {
         // A recipient that an earlier version accepted must not block other changes.
-        let known = recipients(&current);
-        addresses.retain(|address| !known.contains(address));
+        addresses.retain(|address| !current.fee_recipients_bps.contains_key(*address));
     }
     for address in addresses {
         let checked = admin.issuer.check_payee(address, &current.pool_address);
@@ -40,15 +39,14 @@ fn credited(body: &Body) -> Vec<&String> {
         Body::ImportBalances(command) if !command.is_undo => {
             command.balances.iter().map(|it| &it.miner).collect()
         }
-        Body::ChangeSettings(command) => command.settings.iter().flat_map(recipients).collect(),
+        Body::ChangeSettings(command) => {
+            let settings = command.settings.iter();
+            settings
+                .flat_map(|it| it.fee_recipients_bps.keys())
+                .collect()
+        }
         _ => Vec::new(),
     };
     addresses.retain(|address| !address.is_empty());
     addresses
-}
-
-fn recipients(settings: &Settings) -> Vec<&String> {
-    let incentives = settings.incentives.iter();
-    let rebates = incentives.flat_map(|it| it.address_rebates_bps.keys());
-    settings.fee_recipients_bps.keys().chain(rebates).collect()
 }
