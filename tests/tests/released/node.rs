@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_monero_chain::regtest;
-use raftpool_tests::cluster::free_address;
+use raftpool_monero_chain::regtest::{RegtestDaemon, RegtestWallet};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 use reqwest::StatusCode;
@@ -105,18 +104,29 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_has_every_metric_and_every_path_for_operators_that_was_released() -> Result<()> {
-    // Monero's mining server starts without a daemon.
+    // Monero is added only after a daemon and a wallet have confirmed it.
+    let directory = tempfile::tempdir()?;
+    let path = |name: &str| directory.path().join(name);
+    let daemon = RegtestDaemon::start(&path("daemon")).await?;
+    let wallet = RegtestWallet::start(&path("wallet"), &daemon).await?;
+    let (daemon_password, wallet_password) = (path("daemon-password"), path("wallet-password"));
+    std::fs::write(&daemon_password, &daemon.login().password)?;
+    std::fs::write(&wallet_password, &wallet.login().password)?;
     let sections = format!(
         r#"[backup]
 directory = "backups"
 [coins.monero]
 pool = {{ network = "regtest", address = "{address}" }}
-daemon = {{ urls = ["http://{daemon}"] }}
-options = {{ randomx_mode = "light" }}
+daemon = {{ urls = ["{daemon_url}"] }}
+wallet = {{ url = "{wallet_url}", username = "{wallet_user}", password_file = {wallet_password:?} }}
+options = {{ randomx_mode = "light", daemon_username = "{daemon_user}", daemon_password_file = {daemon_password:?} }}
 stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
 "#,
-        address = regtest::address(0),
-        daemon = free_address()?,
+        address = wallet.address(),
+        daemon_url = daemon.url(),
+        daemon_user = daemon.login().username,
+        wallet_url = wallet.url(),
+        wallet_user = wallet.login().username,
     );
     let pool = Pool::start(PoolOptions {
         has_accounts: true,
