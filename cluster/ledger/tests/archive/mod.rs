@@ -215,7 +215,8 @@ fn old_weights_wait_for_the_archive() {
 
 /// The kinds of command and record that need more days than the golden story has.
 pub fn recorded() -> (BTreeSet<u8>, String) {
-    let mut pool = Pool::new(CoinId::DEFAULT);
+    // The digest covers the finalized version, and was recorded with this one.
+    let mut pool = Pool::finalized(CoinId::DEFAULT, 11);
     pool.books.done(pool.next().unwrap());
     let (number, hash) = (1, pool.segments().remove(0).hash);
     pool.books

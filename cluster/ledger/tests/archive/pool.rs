@@ -29,7 +29,11 @@ impl Pool {
     /// January and February are due. Block 2 has more miners than a step prunes, block 3 is orphaned,
     /// payout 2 is abandoned, `idle` stops in January, and one account owns `a` and `b`.
     pub fn new(coin: CoinId) -> Self {
-        let mut books = Books::on(MONDAY + 20, rules());
+        Self::finalized(coin, raftpool_ledger::COMMAND_VERSION)
+    }
+
+    pub fn finalized(coin: CoinId, version: u32) -> Self {
+        let mut books = Books::finalized_on(MONDAY + 20, rules(), version);
         if !coin.is_default() {
             books.done(add_coin(sample_coin(), sample_coin_settings()));
             books.coin = coin;

@@ -84,6 +84,10 @@ pub fn set_referrer(session: &str, code: &str, payee: &str) -> Body {
 
 impl Books {
     pub fn on(day: u64, rules: Incentives) -> Self {
+        Self::finalized_on(day, rules, raftpool_ledger::COMMAND_VERSION)
+    }
+
+    pub fn finalized_on(day: u64, rules: Incentives, version: u32) -> Self {
         let mut books = Self {
             state: MemoryState::default(),
             now_ms: day * DAY_MS,
@@ -92,7 +96,11 @@ impl Books {
             coin: raftpool_ledger::coin::CoinId::DEFAULT,
         };
         books.done(set(None));
-        books.done(finalize_version(1));
+        books.done(Body::FinalizeVersion(FinalizeVersion {
+            version,
+            reason: "test".into(),
+            term: 1,
+        }));
         books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
         books.done(set(rules));
         books
