@@ -15,8 +15,8 @@ use std::sync::Arc;
 pub use chain::{Answer, Attribution, NonceSource, OutputSource, PayoutChain, Slots, SyncStatus};
 pub use daemon::{ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip};
 pub use wallet::{
-    EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind,
-    WalletSpend,
+    EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet,
+    WalletError, WalletErrorKind, WalletSpend,
 };
 
 /// The identity of a wallet output, such as a key image.

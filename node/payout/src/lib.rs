@@ -40,9 +40,9 @@ mod chain;
 mod past_recipients;
 mod reconciliation;
 mod surplus;
+mod wallet_move;
 mod wallet_start;
 mod wallet_trust;
-mod wallet_move;
 
 // How it is kept going, watched and asked.
 mod alarm;

@@ -11,8 +11,8 @@ mod funds;
 mod payees;
 mod restore;
 mod sales;
-mod theft;
 mod stale_wallet;
+mod theft;
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -43,7 +43,7 @@ pub trait Wallet: Send + Sync + 'static {
 
     /// The transaction that created its oldest unspent output, with its topoheight. Only called on a chain
     /// of outputs.
-    fn oldest_output(&self) -> BoxFuture<'_, Result<Option<([u8; 32], u64)>, WalletError>> {
+    fn oldest_output(&self) -> BoxFuture<'_, Result<Option<Funding>, WalletError>> {
         Box::pin(async { Ok(None) })
     }
 
@@ -102,6 +102,9 @@ pub trait Wallet: Send + Sync + 'static {
         Box::pin(async { Err(WalletError::other("the wallet has no outputs")) })
     }
 }
+
+/// The hash and topoheight of a transaction that pays the wallet.
+type Funding = ([u8; 32], u64);
 
 /// A failed call.
 #[derive(Debug, Clone, PartialEq, Eq)]
