@@ -32,6 +32,11 @@ impl CoinConfig {
         let mut settings = section.held(pool.network, pool.address);
         let canonical = |typed: &str| addresses.canonical(trimmed(typed));
         spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
+        for recipient in settings.fee_recipients_bps.keys() {
+            let checked = addresses.check_payee(recipient, &settings.pool_address);
+            checked
+                .map_err(|error| invalid(format!("fee_recipients_bps: {recipient}: {error}")))?;
+        }
         let has_pool_wide = settings.registration != 0 || settings.operator_second_factor != 0;
         if has_pool_wide && !params.id.is_default() {
             return Err(invalid(
