@@ -141,13 +141,13 @@ impl Drainer {
         }
     }
 
-    /// Whether another node serves miners.
+    /// Whether another node may be serving miners.
     async fn has_company(&self) -> bool {
         if self.raft.peer_address().is_none() || self.exits().is_empty() {
             return false;
         }
         let statuses = self.cluster_admin.look_again().await;
-        statuses.values().any(is_served_elsewhere)
+        statuses.values().any(may_be_served_elsewhere)
     }
 
     /// One for each coin that this node mines.
@@ -273,6 +273,13 @@ fn is_served_elsewhere(status: &ClusterStatus) -> bool {
     nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
 }
 
+/// A member that missed the status request may only be slow, as long as the cluster has a leader.
+fn may_be_served_elsewhere(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    let is_unknown = nodes.any(|node| node.id != status.node_id && node.version.is_none());
+    is_served_elsewhere(status) || is_unknown && status.leader_id.is_some()
+}
+
 /// Whether draining would leave the miners of this status's coin without a node. A coin that has no jobs
 /// here either has no miners to lose, and its outage must not hold up maintenance or an upgrade.
 fn is_served_only_here(status: &ClusterStatus) -> bool {
@@ -343,6 +350,19 @@ mod tests {
         mark.set(Some(Phase::Waiting));
         drop(asking);
         assert!(mark.is_draining());
+    }
+
+    #[test]
+    fn a_stopping_node_drains_unless_no_other_node_can_be_serving() {
+        let mut cluster = status(&[(1, true, None), (2, false, None), (3, false, None)]);
+        assert!(may_be_served_elsewhere(&cluster), "the peers are slow");
+        cluster.leader_id = None;
+        assert!(!may_be_served_elsewhere(&cluster), "the peers are gone");
+        cluster.leader_id = Some(1);
+        for node in &mut cluster.nodes {
+            node.version = Some("0.4.0".into());
+        }
+        assert!(!may_be_served_elsewhere(&cluster), "the peers are idle");
     }
 
     #[test]
