@@ -127,14 +127,14 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench catch_up
 
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
-	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) cargo test --locked --workspace --test system -- crash:: --nocapture
+	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
 # DIALECT=1.23, after-1.23 or other-words: the words of the simulated daemon and wallet; all in turn without it.
 chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) cargo test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
+	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
 
 matrix: setup dashboard ## test every leader crash point with every payout fault on three nodes: make matrix ONLY=inside-send DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) cargo test --locked --workspace --test system -- payout_matrix::whenever --nocapture
+	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) $(cargo) test --locked --workspace --test system -- payout_matrix::whenever --nocapture
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
-	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) cargo test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)
+	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)
