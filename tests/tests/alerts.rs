@@ -257,15 +257,17 @@ async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts(
         (answer["totals"]["blocks_maturing"] == json!(0)).then_some(())
     })
     .await?;
-    // Before the first payout nobody can know whose transactions these are.
-    let state = pool.network_state().await?;
-    let own = json!(pool.network.addresses.pool_address);
-    let accounts = state["accounts"].as_array().context("accounts")?;
-    let wallet = accounts.iter().find(|account| account["address"] == own);
-    let has = wallet.context("the wallet")?["stable_balance_atomic"].as_u64();
-    let taken = has.context("a balance")? - 10_000_000;
-    pool.control("foreign_spend", json!({"amount_atomic": taken}))
-        .await?;
+    let uncovered = [
+        MINERS[1],
+        "--credit",
+        "5000 XEL",
+        "--account",
+        "deposits",
+        "--force",
+        "--reason",
+        "test",
+    ];
+    node.tell(&["miner", "adjust"], &uncovered)?;
     let file = std::fs::read_to_string(node.config_file())?;
     let low = file.replace(&OUT_OF_REACH.to_string(), "1000000");
     std::fs::write(node.config_file(), low)?;
