@@ -159,6 +159,8 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
         "the acknowledged entry is there, the other may be"
     );
     append_durably(&mut log, vec![blank(1, last + 1)]).await;
+    drop(log);
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

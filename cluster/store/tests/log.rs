@@ -42,6 +42,8 @@ async fn stream_crosses_from_disk_to_memory_without_a_seam() {
         .collect()
         .await;
     assert_eq!(read, (7..1_000).collect::<Vec<_>>());
+    drop((log, reader));
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -62,6 +64,8 @@ async fn limited_read_returns_some_entries_but_never_a_hole() {
         );
         assert_eq!(index_of(&read[0]), start);
     }
+    drop((log, reader));
+    store.close().await.unwrap();
 }
 
 #[test]

@@ -57,6 +57,7 @@ async fn applied_entries_are_there_after_reopening() {
     assert_eq!(contents(&store.reader()), before);
     assert_eq!(all_pairs(&store.reader()), pairs);
     assert_eq!(*store.reader().applied().borrow(), Some(599));
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -69,6 +70,7 @@ async fn skipped_or_repeated_entry_is_refused() {
         apply_usual(&store, 0..4).await;
         let entry = command(1, index, "x");
         assert!(try_apply(&store, [entry]).await.is_err(), "{index}");
+        store.close().await.unwrap();
     }
 }
 
@@ -101,6 +103,7 @@ async fn query_sees_one_moment_while_entries_are_applied() {
     let (index, reasons) = query.join().unwrap();
     assert_eq!(index, 4);
     assert_eq!(reasons, vec![Some("reason 4".to_owned()); 2]);
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -206,6 +209,7 @@ async fn what_is_copied_beside_the_writer_is_of_one_moment() {
         copies.last() > copies.first(),
         "nothing was written meanwhile"
     );
+    store.close().await.unwrap();
 }
 
 /// The checkpoints of a node, by index.
@@ -351,4 +355,5 @@ async fn newest_snapshots_are_kept_and_unfinished_ones_removed() {
     assert!(!directory.path().join("state/gen-00000009").exists());
     let newest = store.state().get_current_snapshot().await.unwrap().unwrap();
     assert_eq!(newest.meta.last_log_id.unwrap().index(), 39);
+    store.close().await.unwrap();
 }
