@@ -74,7 +74,7 @@ pub trait PayoutInsight: Send + Sync + 'static {
     /// A sentence for the operator, when it cannot be said.
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>>;
 
-    /// Compares the books with the chain and the wallet, and applies what the operator has stated about
+    /// Compares the ledger with the chain and the wallet, and applies what the operator has stated about
     /// payees; nothing is proposed.
     ///
     /// # Errors

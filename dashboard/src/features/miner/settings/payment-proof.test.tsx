@@ -19,7 +19,7 @@ const item = (id: number, status: string) => ({
   transfer_atomic: "100",
 });
 
-test("the owner gets the key of the selected payout, or is told that there is none", async () => {
+test("the owner gets the key of the selected payout, or an error if there is no key", async () => {
   selectCoin(DEFAULT_COIN, monero);
   const items = [item(9, "signed"), item(8, "confirmed"), item(7, "confirmed")];
   const { asked } = showOwned({
