@@ -95,7 +95,7 @@ pub use state::{StateError, StateRead};
 pub use stop::{ApplyError, EntryContext};
 pub use users::rejection::UserRejection;
 pub use verify::{Checkpoint, Verified, verify, verify_from};
-pub use version::known::{ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
+pub use version::known::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// What the example of a typed key is made of.

@@ -10,6 +10,9 @@ pub const COMMAND_VERSION: u32 = 12;
 /// The version that records where a wallet's history starts, and lets a coin move to another wallet.
 pub const WALLET_VERSION: u32 = 12;
 
+/// The version from which no single password, session or operator can redirect funds.
+pub const ACCESS_VERSION: u32 = 12;
+
 /// The version that brought the archive.
 pub const ARCHIVE_VERSION: u32 = 10;
 
