@@ -46,7 +46,11 @@ async function offerPayPal({ pool }, { address }) {
 async function sell(page, world, wallet) {
   const { pool } = world;
   const fact = (name) => page.locator(`dt:text-is("${name}") + dd`).textContent();
-  await offerWallet(page, signWith(wallet));
+  const signed = [];
+  await offerWallet(page, (text) => {
+    signed.push(text);
+    return signWith(wallet)(text);
+  });
   await register(page, world, "seller", wallet.address);
   await page.getByRole("button", { name: "Prove ownership" }).click();
   await button(page, "Get message to sign").click();
@@ -58,7 +62,12 @@ async function sell(page, world, wallet) {
   assert.deepEqual(terms, ["100 USD", "2%", "0% + 0.25 USD"]);
   await field(page, "PayPal email address").fill(EMAIL);
   await button(page, "Confirm PayPal").click();
+  await page.getByText("Awaiting your wallet’s signature").waitFor();
+  await button(page, "Review and sign").click();
+  await button(page, "Get message to sign").click();
+  await button(page, "Sign with wallet").click();
   await page.getByText(/^This payout method takes effect/).waitFor();
+  assert.ok(signed.at(-1).includes(`send your payouts to PayPal ${EMAIL}.`), signed.at(-1));
   const confirmation = [wallet.address, `--account=${EMAIL}`, "--reason=test"];
   await pool.run(["gateway", "confirm-destination", pool.config(1), ...confirmation]);
   // Only now, because it would have been paid on chain before.

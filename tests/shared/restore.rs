@@ -367,6 +367,9 @@ impl<N: Network> Pool<N> {
         };
         self.done(as_user("session", Change::OwnAddress(proof)));
         self.done(sample_destination("session", miner, Provider::Paypal, 1));
+        if self.view(|view| view.finalized_version()).version > SALES_VERSION {
+            self.done(sign_destination(miner, 1));
+        }
         self.done(confirm_destination(miner, 1));
     }
 

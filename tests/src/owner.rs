@@ -7,6 +7,7 @@ use raftpool_chain::signature::SigningKey;
 use raftpool_chain::{Address, Network};
 use serde_json::{Value, json};
 
+use crate::account::Visitor;
 use crate::miner::ScriptedMiner;
 
 /// An owner with an accepted share.
@@ -57,6 +58,20 @@ impl Owner {
         let opened = client.post(self.url(api, "session")).json(&body).send();
         let opened: Value = opened.await?.error_for_status()?.json().await?;
         Ok(opened["session"].as_str().context("a session")?.to_owned())
+    }
+
+    /// Signs for the payment destination that an account has chosen for the address.
+    ///
+    /// # Errors
+    /// When the node rejects it.
+    pub async fn sign_destination(&self, account: &mut Visitor) -> Result<()> {
+        let path = |rest| format!("/api/v1/miners/{}/destination/{rest}", self.address);
+        let challenge = account.ask("POST", &path("challenge"), Value::Null).await?;
+        let challenge = challenge.expect(200)?;
+        let text = challenge["text"].as_str().context("a text")?;
+        let proof = json!({"text": text, "signature": self.sign(text)?});
+        let reply = account.ask("PUT", &path("signature"), proof).await?;
+        reply.expect(204).map(drop)
     }
 
     /// Ends a session.

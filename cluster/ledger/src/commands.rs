@@ -5,6 +5,7 @@ use crate::accounts::{funds, opening, pool_fees, reversal};
 use crate::coin::CoinId;
 use crate::command::Settings;
 use crate::command::command::Body;
+use crate::command::manage_user::Action;
 use crate::draft::Draft;
 use crate::stop::Stop;
 use crate::version::known::COMMAND_VERSION;
@@ -140,6 +141,7 @@ commands! { (books, settings, command)
     WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(books, settings, command);
     ImportBalances(reason) "import_balances" 7 => opening::import(books, settings, command);
     CreditMiners "credit_miners" 3 => incentives::run::step(since_3(books)?, settings, command);
+    SignPayee "sign_payee" 12 => incentives::consent::sign(books, command);
 
     SealSegment "seal_segment" 10 => archive::segments::seal(books, command);
     StoreSegment "store_segment" 10 => archive::segments::store(books, command);
@@ -149,13 +151,16 @@ commands! { (books, settings, command)
     ReserveSale "reserve_sale" 11 => sales::reservation::reserve(books, settings, command);
     ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(books, command);
     AttemptSale "attempt_sale" 11 => sales::progress::attempt(books, command);
-    NoteSale(reason) "note_sale" 11 => sales::progress::note(books, command);
+    NoteSale(reason) "note_sale" 11, 12 if sales::progress::needs_version_12(command) =>
+        sales::progress::note(books, command);
+    SettleRefund(reason) "settle_refund" 12 => sales::refund::settle(books, settings, command);
     ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(books, command);
     RecordSale(reason) "record_sale" 11 => sales::restore::record(books, command);
     PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(books, command);
     ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(books, command);
     WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(books, command);
     ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(books, command);
+    SignDestination "sign_destination" 12 => sales::destination::sign(books, command);
 
     HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
@@ -163,7 +168,8 @@ commands! { (books, settings, command)
     OpenOwnerSession "open_owner_session" 1 => owners::open(books, command);
     CloseOwnerSession "close_owner_session" 1 => owners::close(books, command);
     ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty(),
-        6 if command.evicts_account => owners::change(books, settings, command);
+        6 if command.evicts_account, 12 if command.removes_destination =>
+        owners::change(books, settings, command);
     MakeToken(reason) "make_token" 1 => tokens::make(books, command);
     RevokeToken(reason) "revoke_token" 1 => tokens::revoke(books, command);
     RequireToken(reason) "require_token" 1 => tokens::require(books, command);
@@ -178,10 +184,12 @@ commands! { (books, settings, command)
     NoteFailedLogIn "note_failed_log_in" 3, 6 if command.source.is_some() =>
         users::note_failure(since_3(books)?, command);
     ResetPassword "reset_password" 3 => users::reset_password(since_3(books)?, command);
-    ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command) =>
+    ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command),
+        12 if matches!(command.change, Some(crate::command::by_user::Change::SecureAndRemove(_))) =>
         users::change(since_3(books)?, command);
     CreateUser(reason) "create_user" 3 => operators::create(since_3(books)?, command);
-    ManageUser(reason) "manage_user" 3 => operators::manage(since_3(books)?, command);
+    ManageUser(reason) "manage_user" 3, 12 if matches!(command.action, Some(Action::ConfirmPayee(_))) =>
+        operators::manage(since_3(books)?, command);
     ChangeInvitation(reason) "change_invitation" 8 =>
         operators::invitations::change(since_3(books)?, command);
     AcceptInvitation "accept_invitation" 8 =>

@@ -43,6 +43,10 @@ pub(crate) const NOTICES_OF_SECURITY: Quota = quota(14, 20, "security notificati
 pub(crate) const NOTICES_OF_ALARMS: Quota = quota(15, 200, "alarm notifications");
 pub(crate) const LOCK_WARNINGS: Quota = quota(17, 1, "failed login warnings");
 pub(crate) const RESETS_OF_PERIOD: Quota = quota(18, 1, "additional resets in 20 minutes");
+// Counted apart, so that a stolen password cannot use up what the wallet needs.
+pub(crate) const DESTINATIONS: Quota = quota(19, 20, "new payment destinations per account");
+pub(crate) const DESTINATION_SIGNATURES: Quota =
+    quota(20, 100, "confirmed payment destinations per account");
 
 /// The operator says how many, because they cost money.
 pub(crate) const fn sms_of_pool(max: u64) -> Quota {

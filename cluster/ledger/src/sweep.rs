@@ -7,7 +7,7 @@ use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::keys;
 use crate::stop::Stop;
-use crate::{Outcome, key, users};
+use crate::{Outcome, key, sales, users};
 
 /// Most old records of each kind that one step forgets.
 const FORGOTTEN_MAX: usize = 256;
@@ -21,6 +21,7 @@ pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
     }
     events::tell_followers(books)?;
     users::life::review(books)?;
+    sales::inherited::step(books)?;
     Ok(Outcome::Done)
 }
 
@@ -29,6 +30,7 @@ impl LedgerView<'_> {
     /// Whether a `Sweep` that is proposed at this time has anything to do.
     pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
         Ok(self.outbox()?.events > 0
+            || self.load(key::destination_review())?.is_some()
             || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::counts_before(now_ms / DAY_MS), 1)?.is_empty()

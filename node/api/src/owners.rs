@@ -21,7 +21,8 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, ChangeByOwner, CloseOwnerSession, Command, OpenOwnerSession,
+    AddressProof, ChangeByOwner, CloseOwnerSession, Command, OpenOwnerSession, SignDestination,
+    SignPayee,
 };
 use raftpool_ledger::owners::{SESSION_PREFIX, session_hash};
 use raftpool_ledger::users::followed;
@@ -155,6 +156,38 @@ pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
         let _ = propose(app, miner, "session closed", closing(miner, &hash)).await;
     }
     done
+}
+
+/// Confirms a destination with a text that was signed for it; returns the log index.
+pub(crate) async fn sign_destination(
+    app: &App,
+    miner: &str,
+    destination_id: u64,
+    signed: Signed,
+) -> Result<u64, Problem> {
+    let body = Body::SignDestination(SignDestination {
+        miner: miner.to_owned(),
+        destination_id,
+        challenge: signed.nonce.to_vec(),
+    });
+    propose(app, miner, "destination signed", body).await
+}
+
+/// Confirms an account's commission address with a text that was signed for it; returns the log index.
+pub(crate) async fn sign_payee(
+    app: &App,
+    signer: &str,
+    user_id: u64,
+    payee: String,
+    signed: Signed,
+) -> Result<u64, Problem> {
+    let body = Body::SignPayee(SignPayee {
+        user_id,
+        payee,
+        signer: signer.to_owned(),
+        challenge: signed.nonce.to_vec(),
+    });
+    propose(app, signer, "commission address signed", body).await
 }
 
 fn opening(miner: &str, session_hash: &[u8; 32], signed: Signed) -> Body {

@@ -8,6 +8,7 @@ mod books;
 mod branding;
 mod coins;
 mod connect;
+mod destinations;
 mod downloads;
 mod events;
 mod incentives;

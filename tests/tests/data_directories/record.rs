@@ -261,6 +261,7 @@ payout_interval_ms = 200
             let path = format!("/addresses/{address}/{endpoint}");
             visitor.send("PUT", &path, body).await?.expect(204)?;
         }
+        owner.sign_destination(&mut visitor).await?;
         let options = [
             address,
             "--account",

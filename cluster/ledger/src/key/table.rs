@@ -98,16 +98,20 @@ records! {
     /// The log index at which the move of this index was reversed.
     REVERSAL [0x49] PerCoin reversal(index: u64) -> row::Reference, given;
     APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
+    MOVED_FUNDS [0x59] PerCoin moved_funds() -> row::MovedFunds, given;
     FORMER_WALLETS [0x4e] PerCoin former_wallets() -> row::FormerWallets, given;
     FEE_PAYMENTS [0x4b] PerCoin fee_payments() -> row::FeePayments, given;
     WALLET_HISTORY [0x4c] PerCoin wallet_history() -> row::WalletHistory, given;
 
     /// Index of the addresses that have a destination, by `CoinId::field`.
     DESTINATION_USER [0xa0] Global destination_user(coin: u64, address: &str) -> row::Reference;
+    DESTINATION_REVIEW [0x58] Global destination_review() -> row::DestinationReview, given;
     SALES_HEAD [0xa1] PerCoin sales_head() -> row::SalesHead;
     SALE [0xa2] PerCoin sale(id: u64) -> row::Sale;
     SALE_KEY [0xa3] PerCoin sale_key(idempotency_key: &str) -> row::Reference;
     MINER_SALE [0xa4] PerCoin miner_sale(address: &str, id: u64) -> row::Reference;
+    /// Index of the sales whose last refund waits for an operator.
+    REFUNDED_SALE [0x5c] PerCoin refunded_sale(id: u64) -> row::Reference;
     GATEWAY [0xa5] PerCoin gateway(provider: u64) -> row::Gateway, given;
 
     BANS_HEAD [0x50, 0] PerCoin bans_head() -> row::Bans;

@@ -6,7 +6,7 @@
 use raftpool_proto::ledger::{Contact, ContactState, Notice, NoticeState};
 
 use super::contacts::{all_contacts, find, is_on, is_reachable};
-use super::outbox::{give_up, is_waiting, may_hear, replace};
+use super::outbox::{give_up, is_guaranteed, is_waiting, may_hear, replace};
 use super::{change_settings, cut};
 use crate::Outcome;
 use crate::check::invalid;
@@ -46,8 +46,20 @@ pub(crate) fn claim(books: &mut Draft<'_>, command: &ClaimNotices) -> Result<Out
         let Some(mut notice) = books.view().notice(*id)?.filter(is_due) else {
             continue;
         };
-        if let Some(why) = hindrance(books, &notice, command.sms_per_day_max)? {
+        let first = notice.facts.first();
+        let is_guaranteed = first.map_or(Ok(false), |fact| is_guaranteed(books, fact))?;
+        if let Some(why) = hindrance(books, &notice, is_guaranteed)? {
             give_up(books, notice, why)?;
+            continue;
+        }
+        let costs = notice.channel() == Channel::Sms && notice.tries == 0;
+        if costs && !quota::sms_of_pool(command.sms_per_day_max).try_take(books, quota::POOL)? {
+            if is_guaranteed {
+                notice.due_at_ms = quota::next_day_ms(now_ms);
+                replace(books, *id, Some(&notice))?;
+            } else {
+                give_up(books, notice, "the pool has used up its SMS of the day")?;
+            }
             continue;
         }
         if notice.channel() == Channel::Sms {
@@ -63,15 +75,15 @@ pub(crate) fn claim(books: &mut Draft<'_>, command: &ClaimNotices) -> Result<Out
     Ok(Outcome::Done)
 }
 
-/// Why a notice must not go out any more. An SMS that may is counted.
+/// Why a notice must not go out any more.
 fn hindrance(
-    books: &mut Draft<'_>,
+    books: &Draft<'_>,
     notice: &Notice,
-    sms_max: u64,
+    is_guaranteed: bool,
 ) -> Result<Option<&'static str>, Stop> {
     if notice.sealed_contact.is_empty() {
         let user = books.view().user(notice.user_id)?;
-        if !user.is_some_and(|user| may_hear(&user, notice.kind())) {
+        if !user.is_some_and(|user| is_guaranteed || may_hear(&user, notice.kind())) {
             return Ok(Some("the account is suspended or has lost its role"));
         }
         let settings = books.view().notice_settings(notice.user_id)?;
@@ -86,9 +98,7 @@ fn hindrance(
             return Ok(Some("the contact was switched off or removed"));
         }
     }
-    let costs = notice.channel() == Channel::Sms && notice.tries == 0;
-    let is_over = costs && !quota::sms_of_pool(sms_max).try_take(books, quota::POOL)?;
-    Ok(is_over.then_some("the pool has used up its SMS of the day"))
+    Ok(None)
 }
 
 pub(crate) fn note(books: &mut Draft<'_>, command: &NoteNotices) -> Result<Outcome, Stop> {

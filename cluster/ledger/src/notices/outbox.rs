@@ -1,4 +1,7 @@
 //! From a fact to notices: one for each contact that wants it, merged and bounded.
+//!
+//! A notification about a payment destination is guaranteed: it is never merged, no quota applies to it,
+//! and it reaches a suspended account. The changes that cause one are limited instead.
 
 use raftpool_proto::ledger::{
     Contact, Notice, NoticeSettings, NoticeState, Outbox, Reference, User,
@@ -6,6 +9,7 @@ use raftpool_proto::ledger::{
 
 use super::contacts::{all_contacts, is_on, is_reachable};
 use super::{change_settings, is_mandatory, switch};
+use crate::check::invalid;
 use crate::command::{Channel, Fact, NoticeKind, Role, SecurityEvent, UserState};
 use crate::draft::Draft;
 use crate::key::{self, Key};
@@ -13,10 +17,13 @@ use crate::quota::{self, DAY_MS, HOUR_MS, Quota};
 use crate::stop::Stop;
 use crate::users::policy;
 use crate::users::store::recounted;
-use crate::version::has_security;
+use crate::version::known::ACCESS_VERSION;
+use crate::version::{has_security, is_finalized};
 
 /// Most notices that are kept; then the oldest that is over makes room.
 pub const NOTICES_MAX: u64 = 200_000;
+/// Further places that only guaranteed notifications may take.
+const RESERVED_MAX: u64 = 50_000;
 /// How long a notice is kept, whatever became of it.
 pub const KEPT_MS: u64 = 7 * DAY_MS;
 /// Most facts that a notice names; further ones are counted.
@@ -41,7 +48,7 @@ pub(crate) fn report_deletion(
         ..policy::fact(SecurityEvent::Deleted)
     };
     for contact in all_contacts(settings).filter(|each| is_reachable(each)) {
-        let Some(id) = make_room(books)? else {
+        let Some(id) = make_room(books, NOTICES_MAX)? else {
             return count_dropped(books);
         };
         let notice = Notice {
@@ -57,7 +64,8 @@ pub(crate) fn report_deletion(
 /// Tells a user of a fact, as far as it wants to know. Never refuses.
 pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result<(), Stop> {
     let kind = fact.kind();
-    if !may_hear(user, kind) {
+    let is_guaranteed = is_guaranteed(books, &fact)?;
+    if !is_guaranteed && !may_hear(user, kind) {
         return Ok(());
     }
     if fact.time_ms == 0 {
@@ -71,7 +79,10 @@ pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result
                 .chain(&mut settings.former_contacts);
             return contacts
                 .filter(|each| is_reachable(each))
-                .try_for_each(|contact| post(books, user.id, contact, kind, &fact));
+                .try_for_each(|contact| match is_guaranteed {
+                    true => post_alone(books, user.id, contact, &fact),
+                    false => post(books, user.id, contact, kind, &fact),
+                });
         }
         let worker = fact.worker.as_deref();
         let is_wanted = switch(settings, kind, &fact.miner, Some(fact.group_id), worker).is_on;
@@ -84,6 +95,50 @@ pub(crate) fn tell(books: &mut Draft<'_>, user: &User, mut fact: Fact) -> Result
         }
         Ok(())
     })
+}
+
+/// Rejects a change that must be reported while the outbox is full, which leaves the reserved places to
+/// the changes that cannot be rejected.
+pub(crate) fn check_room(ledger: &Draft<'_>) -> Result<(), Stop> {
+    if ledger.view().outbox()?.waiting < NOTICES_MAX {
+        return Ok(());
+    }
+    let problem = "cannot be changed while the pool's notification queue is full; try again later";
+    Err(invalid("destination", problem).into())
+}
+
+pub(super) fn is_guaranteed(ledger: &Draft<'_>, fact: &Fact) -> Result<bool, Stop> {
+    use SecurityEvent as E;
+    let is_about_destination = matches!(
+        fact.security(),
+        E::DestinationChanged
+            | E::DestinationRemoved
+            | E::DestinationRestored
+            | E::DestinationAwaited
+            | E::DestinationSigned
+            | E::DestinationStopped
+            | E::DestinationKept
+    );
+    Ok(is_about_destination
+        && fact.kind() == NoticeKind::Security
+        && is_finalized(ledger, ACCESS_VERSION)?)
+}
+
+/// Queues a notification that the contact does not list as its newest, so nothing is merged into it.
+fn post_alone(
+    ledger: &mut Draft<'_>,
+    user_id: u64,
+    contact: &Contact,
+    fact: &Fact,
+) -> Result<(), Stop> {
+    let Some(id) = make_room(ledger, NOTICES_MAX + RESERVED_MAX)? else {
+        return count_dropped(ledger);
+    };
+    let notice = Notice {
+        coin: fact.coin,
+        ..blank(ledger, id, user_id, contact, fact.kind())
+    };
+    merge(ledger, notice, fact)
 }
 
 pub(super) fn may_hear(user: &User, kind: NoticeKind) -> bool {
@@ -117,7 +172,7 @@ fn post(
     if kind != NoticeKind::Overflow && !quota_of(kind, contact.channel()).try_take(books, &who)? {
         return post(books, user_id, contact, NoticeKind::Overflow, fact);
     }
-    let Some(id) = make_room(books)? else {
+    let Some(id) = make_room(books, NOTICES_MAX)? else {
         return count_dropped(books);
     };
     contact.newest_notices.insert(slot, id);
@@ -167,17 +222,18 @@ fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
     }
 }
 
-/// The id of a new notice; none when all places are taken by notices that wait.
-fn make_room(books: &mut Draft<'_>) -> Result<Option<u64>, Stop> {
+/// The id of a new notice; none when that many places are taken by notices that wait.
+fn make_room(books: &mut Draft<'_>, places: u64) -> Result<Option<u64>, Stop> {
     let outbox = books.view().outbox()?;
     if outbox.notices >= NOTICES_MAX {
         let ended = books
             .view()
             .page(key::notices_ended(), 1, |_, notice| Ok(notice.number))?;
-        let Some(oldest) = ended.first() else {
-            return Ok(None);
-        };
-        replace(books, *oldest, None)?;
+        match ended.first() {
+            Some(oldest) => replace(books, *oldest, None)?,
+            None if outbox.notices >= places => return Ok(None),
+            None => {}
+        }
     }
     Ok(outbox.last_id.checked_add(1))
 }

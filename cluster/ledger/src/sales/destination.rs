@@ -1,22 +1,28 @@
 //! Where an address is paid in fiat. A destination is part of its owner's account, and ends with the
 //! ownership or the account. Changing it moves no funds: the leader cancels a sale that was not sent.
+//!
+//! Promise P13: the account only proposes a destination. It takes effect when the address's wallet has
+//! signed for it, and the signature lapses whenever the account may have been in the wrong hands.
 
-use raftpool_proto::ledger::{Pending, User};
+use raftpool_proto::ledger::{Consent, Pending, User};
 
 use super::settings::is_offered;
 use super::{Destination, Sale, known_provider, record_audit};
 use crate::check::{check_reason, invalid};
-use crate::command::{ConfirmDestination, SaleState, SecurityEvent, SetDestination};
+use crate::command::{
+    ConfirmDestination, SaleState, SecurityEvent, SetDestination, SignDestination,
+};
 use crate::draft::Draft;
-use crate::quota::DAY_MS;
+use crate::notices::outbox;
+use crate::quota::{DAY_MS, DESTINATION_SIGNATURES, DESTINATIONS};
 use crate::stop::Stop;
 use crate::users::addresses::{check_followed, coin_of, owns};
 use crate::users::check::{check_bytes, check_id, require};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
 use crate::version::is_finalized;
-use crate::version::known::WALLET_VERSION;
-use crate::{Outcome, UserRejection};
+use crate::version::known::{ACCESS_VERSION, WALLET_VERSION};
+use crate::{Outcome, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
 /// A miner could otherwise keep leaving payments unclaimed whenever the price has risen.
@@ -24,7 +30,12 @@ const RETURNS_MAX: u32 = 2;
 /// The wait after a return.
 pub(crate) const RETRY_AFTER_MS: u64 = DAY_MS;
 
-fn slot<'u>(user: &'u mut User, miner: &str) -> Option<&'u mut Option<Destination>> {
+/// Whether a destination has no effect until the wallet of its address signs for it.
+pub fn awaits_signature(destination: &Destination) -> bool {
+    matches!(destination.consent(), Consent::Awaited | Consent::Lapsed)
+}
+
+pub(super) fn slot<'u>(user: &'u mut User, miner: &str) -> Option<&'u mut Option<Destination>> {
     let address = user.addresses.iter_mut().find(|it| it.miner == miner);
     address.map(|it| &mut it.destination)
 }
@@ -50,11 +61,12 @@ pub(crate) fn set(
         "is not offered by this pool",
     )?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
+    let (user_id, needs_signature) = (user.id, is_finalized(ledger, ACCESS_VERSION)?);
     let is_same = |known: &Destination| known.id == command.destination_id;
     let Some(place) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
     };
-    *place = Some(Destination {
+    let destination = place.insert(Destination {
         id: command.destination_id,
         provider: command.provider,
         sealed: command.sealed.clone(),
@@ -65,13 +77,69 @@ pub(crate) fn set(
         set_at_ms: ledger.time_ms,
         ..Destination::default()
     });
-    report(
-        ledger,
-        user,
-        SecurityEvent::DestinationChanged,
-        miner,
-        effective_at_ms,
-    )
+    if !needs_signature {
+        let event = SecurityEvent::DestinationChanged;
+        return report(ledger, user, event, miner, effective_at_ms);
+    }
+    destination.set_consent(Consent::Awaited);
+    DESTINATIONS.take(ledger, &user_id.to_be_bytes())?;
+    outbox::check_room(ledger)?;
+    report(ledger, user, SecurityEvent::DestinationAwaited, miner, None)
+}
+
+pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<Outcome, Stop> {
+    let miner = &command.miner;
+    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
+    store::check_active(&user)?;
+    match owners::use_challenge(ledger, miner, &command.challenge) {
+        // Also a command that is repeated after a lost response.
+        Ok(()) | Err(Stop::Refused(_)) if destination.consent() == Consent::Signed => {
+            return Ok(Outcome::Done);
+        }
+        used => used?,
+    }
+    DESTINATION_SIGNATURES.take(ledger, &user.id.to_be_bytes())?;
+    outbox::check_room(ledger)?;
+    if let Some(Some(stored)) = slot(&mut user, miner) {
+        stored.set_consent(Consent::Signed);
+    }
+    store::save(ledger, &user)?;
+    let event = SecurityEvent::DestinationSigned;
+    let effective_at_ms = pending_until_ms(destination.pending, ledger.time_ms);
+    report(ledger, &user, event, miner, effective_at_ms)?;
+    Ok(Outcome::Done)
+}
+
+/// Stops an account's sales in every coin until the wallets sign again. A destination for which the
+/// wallet never signed is removed, so that nobody confirms an intruder's. The caller saves the user.
+pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+    if !is_finalized(ledger, ACCESS_VERSION)? {
+        return Ok(());
+    }
+    for miner in Vec::from_iter(user.addresses.iter().map(|it| it.miner.clone())) {
+        let Some(Some(destination)) = slot(user, &miner) else {
+            continue;
+        };
+        match destination.consent() {
+            Consent::Lapsed => {}
+            Consent::Awaited => remove(ledger, user, &miner)?,
+            Consent::Inherited | Consent::Signed => {
+                destination.set_consent(Consent::Lapsed);
+                let event = SecurityEvent::DestinationStopped;
+                report(ledger, user, event, &miner, None)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Removes the destination of an address, whichever account owns it.
+pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), Stop> {
+    let Some(mut user) = ledger.view().owning_user(miner)? else {
+        return Ok(());
+    };
+    remove(ledger, &mut user, miner)?;
+    store::save(ledger, &user)
 }
 
 /// The caller saves the user.
@@ -83,7 +151,7 @@ pub(crate) fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Re
     }
 }
 
-fn report(
+pub(super) fn report(
     ledger: &mut Draft<'_>,
     user: &User,
     event: SecurityEvent,
@@ -94,32 +162,36 @@ fn report(
     policy::report(ledger, user, fact)
 }
 
+/// The destination of an address with its account, if it is still the one that the proposer saw.
+fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), Stop> {
+    let found = ledger.view().destination(miner)?;
+    let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
+        let problem = "is not the address's current destination: check it again";
+        return Err(invalid("destination_id", problem).into());
+    };
+    Ok((store::find(ledger, user_id)?, destination))
+}
+
+/// Ends only the waiting period: an operator's word does not replace the wallet's signature.
 pub(crate) fn confirm(
     ledger: &mut Draft<'_>,
     command: &ConfirmDestination,
 ) -> Result<Outcome, Stop> {
     let miner = &command.miner;
     check_reason(&command.reason)?;
-    let found = ledger.view().destination(miner)?;
-    let Some((user_id, destination)) = found.filter(|it| it.1.id == command.destination_id) else {
-        let problem = "is not the address's current destination: check it again";
-        return Err(invalid("destination_id", problem).into());
-    };
+    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
     if pending_until_ms(destination.pending, ledger.time_ms).is_none() {
         return Ok(Outcome::Done);
     }
-    let mut user = store::find(ledger, user_id)?;
-    if let Some(Some(destination)) = slot(&mut user, miner) {
-        destination.pending = None;
+    if let Some(Some(stored)) = slot(&mut user, miner) {
+        stored.pending = None;
     }
     store::save(ledger, &user)?;
-    report(
-        ledger,
-        &user,
-        SecurityEvent::DestinationChanged,
-        miner,
-        None,
-    )?;
+    let event = match awaits_signature(&destination) {
+        true => SecurityEvent::DestinationAwaited,
+        false => SecurityEvent::DestinationChanged,
+    };
+    report(ledger, &user, event, miner, None)?;
     let summary = format!("destination of {miner} confirmed");
     record_audit(ledger, "confirm_destination", summary, &command.reason)?;
     Ok(Outcome::Done)

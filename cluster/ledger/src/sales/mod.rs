@@ -8,8 +8,10 @@ pub(crate) mod destination;
 mod fiat;
 pub(crate) mod gateway;
 mod idempotency;
+pub(crate) mod inherited;
 pub(crate) mod progress;
 mod quote;
+pub(crate) mod refund;
 pub(crate) mod reservation;
 pub(crate) mod restore;
 pub(crate) mod settings;
@@ -17,12 +19,16 @@ pub(crate) mod transition;
 pub(crate) mod verify;
 mod view;
 
+pub use destination::awaits_signature;
 pub use fiat::{fiat_decimals, fiat_text, fiat_value, parse_fiat};
 pub use gateway::DIFFERENCES_MAX;
 pub use idempotency::key_prefix;
+pub use inherited::REVIEWED_MAX;
 pub use progress::{SaleStep, retry_window_ms};
 pub use quote::{NoSale, OPEN_SALES_MAX, Quote};
-pub use raftpool_proto::ledger::{Destination, Gateway, Sale};
+pub use raftpool_proto::ledger::{Destination, Gateway, Refund, Sale};
+pub use refund::{refunded_minor, unsettled_refund};
+pub use settings::{are_terms_worse, highest_charge_bps};
 
 use raftpool_proto::ledger as row;
 

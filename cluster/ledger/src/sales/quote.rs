@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::destination::awaits_signature;
 use super::settings::{fee_minor, is_offered};
 use super::{Destination, fiat_decimals};
 use crate::arithmetic::{WHOLE_BPS, basis_points};
@@ -39,6 +40,9 @@ pub enum NoSale {
     /// It is paid on chain until the delay ends.
     #[error("the destination is still in its waiting period")]
     Pending,
+    /// It is paid on chain until its wallet signs.
+    #[error("the destination awaits the wallet's signature")]
+    Unsigned,
     /// The gateway or all payouts are paused.
     #[error("payments are paused")]
     Paused,
@@ -48,7 +52,8 @@ pub enum NoSale {
     /// It has an open sale, or an abandoned payout that may still execute.
     #[error("an earlier payment to the address is not final")]
     Open,
-    /// Its last sale was returned less than a day ago, or too many sales are open.
+    /// Its last sale was returned less than a day ago, too many sales are open, or the terms became
+    /// worse less than 48 hours ago.
     #[error("the next sale is not due yet")]
     Waiting,
     /// No price in the gateway's currency is valid.
@@ -69,6 +74,7 @@ impl NoSale {
             Self::NoDestination => "no_destination",
             Self::NotOffered => "not_offered",
             Self::Pending => "pending",
+            Self::Unsigned => "unsigned",
             Self::Paused => "paused",
             Self::Held => "held",
             Self::Open => "open",
@@ -87,7 +93,8 @@ struct Market {
     one_atomic: u64,
     price_nano: Option<u64>,
     left_today_minor: u64,
-    is_full: bool,
+    /// Whether too many sales are open, or worse terms do not apply yet.
+    is_waiting: bool,
     /// Addresses with a payment that is not final.
     unsettled: BTreeSet<String>,
 }
@@ -167,11 +174,12 @@ impl LedgerView<'_> {
                 pending_until_ms(destination.pending, now_ms).is_some(),
                 NoSale::Pending,
             ),
+            (awaits_signature(destination), NoSale::Unsigned),
             (self.are_sales_paused(provider)?, NoSale::Paused),
             (self.load(key::hold(miner))?.is_some(), NoSale::Held),
             (market.unsettled.contains(miner), NoSale::Open),
             (
-                market.is_full || now_ms < destination.next_sale_ms,
+                market.is_waiting || now_ms < destination.next_sale_ms,
                 NoSale::Waiting,
             ),
         ];
@@ -195,7 +203,8 @@ impl LedgerView<'_> {
         let price = self.current_price(now_ms)?;
         let price = price.filter(|it| it.currency == terms.currency);
         let taken_minor = self.sales_taken_minor(now_ms)?;
-        let is_full = open.len() >= OPEN_SALES_MAX;
+        let is_waiting =
+            open.len() >= OPEN_SALES_MAX || now_ms < self.sales_head()?.terms_apply_from_ms;
         let mut unsettled = self.payees_of_executable_payouts()?;
         unsettled.extend(open.into_iter().map(|sale| sale.miner));
         Ok(Market {
@@ -203,7 +212,7 @@ impl LedgerView<'_> {
             one_atomic: self.currency()?.one_atomic(),
             price_nano: price.map(|it| it.price_nano),
             left_today_minor: terms.daily_limit_minor.saturating_sub(taken_minor),
-            is_full,
+            is_waiting,
             unsettled,
             terms,
         })

@@ -2,6 +2,7 @@
 
 use raftpool_proto::ledger::SalesHead;
 
+use super::destination::awaits_signature;
 use super::settings::is_offered;
 use super::{Destination, Gateway, Sale};
 use crate::command::{GatewaySettings, Provider};
@@ -57,7 +58,11 @@ impl LedgerView<'_> {
             return Ok(false);
         };
         let is_pending = pending_until_ms(destination.pending, self.time_ms()?).is_some();
-        Ok(!is_pending && is_offered(&self.gateway_settings()?, destination.provider()))
+        let is_in_effect = !is_pending && !awaits_signature(&destination);
+        let terms = self.gateway_settings()?;
+        let is_chosen = is_in_effect && is_offered(&terms, destination.provider());
+        // Without a price, the address would be paid in neither way.
+        Ok(is_chosen && self.has_recent_price(&terms.currency)?)
     }
 
     /// The ID that the next reservation must carry.

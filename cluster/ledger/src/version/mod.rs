@@ -21,7 +21,7 @@ use crate::command::FinalizeVersion;
 use crate::draft::Draft;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::{ApplyError, Stop};
-use crate::{Outcome, Rejection, StateError, key};
+use crate::{Outcome, Rejection, StateError, key, sales};
 
 /// What is finalized, by whom and why.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,6 +83,7 @@ pub(crate) fn finalize(books: &mut Draft<'_>, command: &FinalizeVersion) -> Resu
         return Err(Rejection::VersionLowered { given, finalized }.into());
     }
     raise(books, given, &command.reason)?;
+    sales::inherited::step(books)?;
     Ok(Outcome::Done)
 }
 
@@ -90,6 +91,11 @@ pub(crate) fn finalize(books: &mut Draft<'_>, command: &FinalizeVersion) -> Resu
 pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), Stop> {
     if is_finalized(books, version)? {
         return Ok(());
+    }
+    let starts_access_rules =
+        version >= known::ACCESS_VERSION && !is_finalized(books, known::ACCESS_VERSION)?;
+    if starts_access_rules {
+        sales::inherited::start(books)?;
     }
     let record = row::FinalizedVersion {
         version,
@@ -99,6 +105,9 @@ pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result
         reason: reason.to_owned(),
     };
     books.put(key::finalized_version(), &record);
+    if starts_access_rules {
+        crate::incentives::consent::upgrade(books)?;
+    }
     Ok(())
 }
 

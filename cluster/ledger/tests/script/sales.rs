@@ -1,8 +1,9 @@
 //! The words of the stories about sales.
 //!
 //! `gateway CURRENCY` offers the sample terms, `price CURRENCY NANO` sets the price, and
-//! `destination MINER` gives an address that account 1 owns a PayPal destination. `sell MINER`, `attempt N`,
-//! `note RESULT` and `resolve FROM TO` take the sale as `id=`.
+//! `destination MINER` gives an address that account 1 owns a PayPal destination, for which
+//! `consent MINER` has the wallet sign. `sell MINER`, `attempt N`,
+//! `note RESULT`, `settle-refund MINOR ACCOUNT` and `resolve FROM TO` take the sale as `id=`.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -10,7 +11,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::sales::{fiat_text, state_name};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::view::{LedgerView, account_of_name};
 
 use super::{Result, Words, World, number};
 
@@ -35,6 +36,14 @@ impl World {
                 self.apply(verb, log_in(1, CredentialKind::Session, &session));
                 self.output.truncate(printed);
                 sample_destination(&session, first, Provider::Paypal, id)
+            }
+            "consent" => {
+                let found = LedgerView::new(&self.state).destination(first).unwrap();
+                sign_destination(first, found.ok_or("no destination")?.1.id)
+            }
+            "settle-refund" => {
+                let source = account_of_name(words.name(1)?).ok_or("no such account")?;
+                settle_refund(id, number(first)?, source)
             }
             "sell" => reserve_sale(id, first),
             "attempt" => attempt_sale(id, number(first)? as u32),

@@ -40,6 +40,7 @@ fn pending_in(version: u32, settings: Settings) -> Books {
 
 fn active(settings: Settings) -> Books {
     let mut books = pending(settings);
+    books.done(sign_destination("a", 7));
     books.pass(DELAY_MS);
     books.log_in("u");
     books
@@ -109,7 +110,7 @@ fn a_destination_is_a_sensitive_change_that_securing_cancels() {
     let mut books = pending(sample_settings());
     assert_eq!(
         books.warnings(1, books.now_ms),
-        [SecurityEvent::DestinationChanged]
+        [SecurityEvent::DestinationAwaited]
     );
     assert_eq!(obstacle(&books), Some(NoSale::Pending));
     books.refused(

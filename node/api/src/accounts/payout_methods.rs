@@ -2,13 +2,15 @@
 //!
 //! A Stripe account is never typed. Onboarding returns it as a ticket that is encrypted for the user,
 //! so nobody can choose, or open the form of, an account that was created for someone else.
+//! The form is closed once it is complete, because it sets the bank account behind the ID for which
+//! the wallet signs.
 
 use axum::extract::State;
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{Provider, SetDestination};
-use raftpool_ledger::sales::{Destination, provider_title};
+use raftpool_ledger::sales::{Destination, awaits_signature, provider_title};
 use raftpool_ledger::users::{addresses_in, pending_until_ms};
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::Purpose;
@@ -20,6 +22,7 @@ use crate::dto::sale::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
     StartOnboarding,
 };
+use crate::gateways::OnboardingError;
 use crate::parameters::Asked;
 use crate::parameters::places::{Named, OfMiner};
 use crate::paths::for_coin;
@@ -59,15 +62,16 @@ pub(super) async fn payout_methods(asked: Asked, caller: Caller) -> Result<Respo
 
 /// Has an owned address paid through PayPal or Stripe.
 ///
-/// Requires a login or step-up within the last 5 minutes. The change takes effect after 48 hours;
-/// until then, the address is paid on chain.
+/// Requires a login or step-up within the last 5 minutes. The change takes effect once 48 hours
+/// have passed and the address's wallet has signed for the destination; until then, the address is
+/// paid on chain.
 #[utoipa::path(
     put,
     path = "/api/v1/account/addresses/{address}/payout-method",
     tag = "accounts",
     params(OfMiner),
     request_body = ChoosePayoutMethod,
-    responses((status = 204, description = "The waiting period has begun")),
+    responses((status = 204, description = "The destination awaits the wallet's signature")),
     security(("cookie" = []))
 )]
 pub(super) async fn choose_payout_method(
@@ -116,7 +120,8 @@ pub(super) async fn remove_payout_method(
 /// Starts or continues onboarding at Stripe.
 ///
 /// Requires a login or step-up within the last 5 minutes. After completing Stripe's form, choose
-/// Stripe as the payout method with the returned ticket.
+/// Stripe as the payout method with the returned ticket. If the ticket's form is already complete,
+/// the link leads back to the site.
 #[utoipa::path(
     post,
     path = "/api/v1/account/addresses/{address}/stripe-onboarding",
@@ -147,13 +152,20 @@ pub(super) async fn start_stripe_onboarding(
     };
     // The session and the ticket belong to the origin that the browser is on.
     let return_url = format!("{}{page}", caller.site().origin);
+    let link_to = |account: &str, url| OnboardingLink {
+        ticket: hex::encode(desk.seal(TICKET, caller.user, account.as_bytes())),
+        url,
+    };
+    if let Some(account) = &account
+        && is_form_closed(&caller, account).await?
+    {
+        let link = link_to(account, return_url);
+        return Ok(not_kept(caller.read(None, move |_| Ok(link)).await?));
+    }
     let gateways = &desk.accounts.parts.gateways;
     let onboarding = gateways.stripe_onboarding(account.as_deref(), &country, &return_url);
-    let onboarding = onboarding.await.map_err(unavailable)?;
-    let link = OnboardingLink {
-        ticket: hex::encode(desk.seal(TICKET, caller.user, onboarding.account.as_bytes())),
-        url: onboarding.url,
-    };
+    let onboarding = onboarding.await.map_err(onboarding_problem)?;
+    let link = link_to(&onboarding.account, onboarding.url);
     Ok(not_kept(caller.read(None, move |_| Ok(link)).await?))
 }
 
@@ -172,6 +184,7 @@ pub(super) fn methods(
             provider: destination.map(|it| it.provider().into()),
             destination: destination.and_then(|it| accounts.open_destination(caller.user, it)),
             effective_at_ms: destination.and_then(|it| pending_until_ms(it.pending, caller.now_ms)),
+            awaits_signature: destination.is_some_and(awaits_signature),
             quote: quote.ok().map(|quote| SaleQuote::new(quote, &currency)),
             obstacle: quote.err().map(|obstacle| obstacle.name().to_owned()),
         });
@@ -218,6 +231,22 @@ async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     Ok(account)
 }
 
+/// Whether a Stripe account is one of the caller's destinations, or can become one.
+async fn is_form_closed(caller: &Caller, account: &str) -> Result<bool, Problem> {
+    let accounts = &caller.desk.accounts;
+    let stored = caller
+        .record
+        .addresses
+        .iter()
+        .flat_map(|it| &it.destination);
+    let mut chosen = stored.filter_map(|it| accounts.open_destination(caller.user, it));
+    if chosen.any(|it| it == account) {
+        return Ok(true);
+    }
+    let is_ready = accounts.parts.gateways.is_stripe_account_ready(account);
+    is_ready.await.map_err(unavailable)
+}
+
 fn account_of(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     let (keys, user) = (caller.desk.keys(), caller.user.to_be_bytes());
     let sealed = hex::decode(ticket).ok();
@@ -252,6 +281,15 @@ fn country(typed: &str) -> Result<String, Problem> {
     match matches!(code.len(), 0 | 2) && code.bytes().all(|byte| byte.is_ascii_uppercase()) {
         true => Ok(code),
         false => Err(bad_field("country", "expected two letters, such as DE")),
+    }
+}
+
+fn onboarding_problem(error: OnboardingError) -> Problem {
+    match error {
+        OnboardingError::UnsupportedCountry => {
+            bad_field("country", "Stripe cannot pay this country from this pool")
+        }
+        OnboardingError::Unavailable(detail) => unavailable(detail),
     }
 }
 

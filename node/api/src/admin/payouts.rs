@@ -13,6 +13,7 @@ use raftpool_ledger::command::{
 use super::body::{Answer, Given, address_in, address_of, of_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
+use crate::dto::destination::PaymentDestination;
 use crate::dto::names::ChangeKind;
 use crate::dto::payout::PaymentProof;
 use crate::dto::rules::{
@@ -267,12 +268,14 @@ async fn miner(
     let address = address_in(&admin, path)?;
     let unknown = format!("{address} has no accepted shares on this pool");
     let source = admin.source().await;
+    let (accounts, now_ms) = (admin.accounts.clone(), admin.now_ms());
     let found = admin.reader.read(asked.min_index, move |view| {
         let Some(miner) = view.miner(&address)? else {
             return Ok(None);
         };
         let terms = view.terms(&address)?;
-        Ok(Some(MinerTerms::new(source, miner, terms)))
+        let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
+        Ok(Some(MinerTerms::new(source, miner, terms, destination)))
     });
     found.await?.or_not_found(|| unknown)
 }

@@ -17,6 +17,7 @@ use super::changes::{Admin, Author, Peer};
 use crate::accounts;
 use crate::dto::Page;
 use crate::dto::admin::Changed;
+use crate::dto::incentive::PayeeConfirmation;
 use crate::dto::names::ChangeKind;
 use crate::dto::panel::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserRequest,
@@ -37,6 +38,7 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::CREATE_USER.path(), post(create))
         .route(paths::SET_PASSWORD.path(), post(set_password))
         .route(paths::RESEAL.path(), post(super::reseal::step))
+        .route(paths::CONFIRM_PAYEE.path(), post(confirm_payee))
         .route(paths::SET_ROLE.path(), post(set_role))
         .route(paths::SUSPEND_USER.path(), post(suspend))
         .route(
@@ -150,7 +152,7 @@ async fn show(
     let Path(name) =
         path.map_err(|_| Problem::new(problem::BAD_PATH, "invalid path: expected UTF-8"))?;
     let user = find(&admin, &name, asked.min_index).await?;
-    Ok(user.map(|user| UserDetail::new(&user, admin.now_ms())))
+    Ok(user.map(|user| UserDetail::new(&user, admin.accounts.as_ref(), admin.now_ms())))
 }
 
 /// `POST /admin/v1/users/create`
@@ -190,6 +192,18 @@ async fn set_password(
     order
         .give(Action::SetPassword(sealed), ChangeKind::PasswordSet)
         .await
+}
+
+/// `POST /admin/v1/users/confirm-payee`
+async fn confirm_payee(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<PayeeConfirmation>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let action = Action::ConfirmPayee(trimmed(&request.payee).to_owned());
+    let order = Order::new(&admin, peer, request.author, request.reason, &request.name).await?;
+    order.give(action, ChangeKind::PayeeConfirmed).await
 }
 
 /// `POST /admin/v1/users/role`

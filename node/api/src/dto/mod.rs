@@ -17,6 +17,7 @@ pub mod change;
 pub mod cluster;
 pub mod coin;
 pub mod connect;
+pub mod destination;
 pub mod drain;
 pub mod effort;
 pub mod event;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
+use super::destination::PaymentDestination;
 use super::names::SchemeName;
 
 /// A challenge for the owner of an address to sign.
@@ -61,6 +62,8 @@ pub struct OwnerSettings {
     pub is_token_required: bool,
     /// Whether an account owns the address and can therefore change these settings.
     pub is_owned_by_account: bool,
+    /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
+    pub destination: Option<PaymentDestination>,
     /// The mining tokens of the address.
     pub tokens: Vec<OwnToken>,
     /// Worker labels. Workers without a label are omitted.

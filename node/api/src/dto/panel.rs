@@ -7,10 +7,12 @@ use utoipa::ToSchema;
 
 use super::admin::Source;
 use super::cluster::ClusterStatus;
+use super::destination::PaymentDestination;
 use super::names::OperatorRoleName;
 use super::node::Daemon;
 use super::settings::SettingField;
 use super::{Decimal, Page};
+use crate::accounts::Accounts;
 
 /// Response of `GET /admin/v1/operator`: the operator who is logged in to the admin panel.
 #[derive(Debug, Serialize, ToSchema)]
@@ -237,6 +239,9 @@ pub struct UserAddress {
     /// Whether the account has proved ownership with a wallet signature. Otherwise it only tracks
     /// the address, which any account can do.
     pub is_owned: bool,
+    /// The PayPal or Stripe account that the account has chosen for it; null if there is none.
+    #[serde(default)]
+    pub destination: Option<PaymentDestination>,
 }
 
 /// The body of `POST /admin/v1/users/create`. It cannot be printed for debugging, so that a password
@@ -366,7 +371,8 @@ impl From<&view::User> for UserRow {
 }
 
 impl UserDetail {
-    pub(crate) fn new(user: &view::User, now_ms: u64) -> Self {
+    pub(crate) fn new(user: &view::User, accounts: Option<&Accounts>, now_ms: u64) -> Self {
+        let shown = |stored| PaymentDestination::new(accounts, user.id, stored, now_ms);
         let sessions = user.credentials.iter().filter(|credential| {
             let kinds = [CredentialKind::Session, CredentialKind::PanelSession];
             kinds.contains(&credential.kind()) && users::is_open(credential, now_ms)
@@ -374,6 +380,7 @@ impl UserDetail {
         let addresses = user.addresses.iter().map(|followed| UserAddress {
             address: followed.miner.clone(),
             is_owned: followed.is_owned,
+            destination: followed.destination.as_ref().map(shown),
         });
         Self {
             row: user.into(),

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::admin::Source;
+use super::destination::PaymentDestination;
 use super::names::{LeftOutName, SchemeName};
 use super::payout::{PayoutSummary, Transfer, transfers_of};
 use super::{Decimal, Page, PageBack};
@@ -101,6 +102,9 @@ pub struct MinerTerms {
     pub preferred_at_ms: Option<u64>,
     /// The hold on the miner's payouts; null if there is none.
     pub hold: Option<Hold>,
+    /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
+    #[serde(default)]
+    pub destination: Option<PaymentDestination>,
 }
 
 /// A miner's preferences and the effective values. They are public.
@@ -242,7 +246,12 @@ impl Preferences {
 }
 
 impl MinerTerms {
-    pub(crate) fn new(source: Source, miner: view::Miner, terms: view::Terms) -> Self {
+    pub(crate) fn new(
+        source: Source,
+        miner: view::Miner,
+        terms: view::Terms,
+        destination: Option<PaymentDestination>,
+    ) -> Self {
         let preferences = Preferences::new(&terms);
         let (preferred_by, preferred_at_ms) = terms.preferred_by.unzip();
         Self {
@@ -255,6 +264,7 @@ impl MinerTerms {
             preferred_by,
             preferred_at_ms,
             hold: terms.hold.map(Hold::from),
+            destination,
         }
     }
 }

@@ -7,6 +7,9 @@
 //! because a text may be made by one node and taken by another.
 
 use raftpool_ledger::coin::Coin;
+use raftpool_ledger::command::Provider;
+use raftpool_ledger::sales::provider_title;
+use sha2::{Digest, Sha256};
 
 /// Bytes of the number that is used once.
 pub(super) const NONCE_BYTES: usize = 16;
@@ -16,6 +19,13 @@ pub(super) const GOOD_FOR_MS: u64 = 600_000;
 const AHEAD_MS_MAX: u64 = 60_000;
 /// Digits of the cluster's id that a text names.
 const CLUSTER_DIGITS: usize = 16;
+
+/// The longest destination that a text has room for.
+const DESTINATION_BYTES_MAX: usize = 61;
+/// The same for a commission address.
+const PAYEE_BYTES_MAX: usize = 64;
+/// How much of a longer one is shown before its hash.
+const DESTINATION_START_BYTES: usize = 24;
 
 /// What a text says.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +45,10 @@ pub(crate) enum Aim<'a> {
     Own(&'a str),
     /// That the account of this name gets a new password.
     Reset(&'a str),
+    /// That the address is paid to this account at a provider.
+    Destination(Provider, &'a str),
+    /// That this address receives referral commissions in place of the signing one.
+    Payee(&'a str),
 }
 
 /// Where a text is good.
@@ -77,8 +91,30 @@ impl Aim<'_> {
             Self::Settings => format!("change the settings of {miner}"),
             Self::Own(name) => format!("let the account {name} manage your address"),
             Self::Reset(name) => format!("set a new password for the account {name}"),
+            Self::Destination(provider, account) => {
+                let account = abbreviated(account, DESTINATION_BYTES_MAX);
+                format!(
+                    "send your payouts to {} {account}",
+                    provider_title(provider)
+                )
+            }
+            Self::Payee(payee) => {
+                let payee = abbreviated(payee, PAYEE_BYTES_MAX);
+                format!("send your commissions to {payee}")
+            }
         }
     }
+}
+
+/// The account, or its start and 128 bits of its SHA-256 hash. No account contains a space, so the two
+/// forms cannot be confused.
+fn abbreviated(account: &str, bytes_max: usize) -> String {
+    if account.len() <= bytes_max {
+        return account.to_owned();
+    }
+    let start = &account[..account.floor_char_boundary(DESTINATION_START_BYTES)];
+    let hash = Sha256::digest(account.as_bytes());
+    format!("{start}... #{}", hex::encode(&hash[..16]))
 }
 
 impl Challenge {
@@ -302,8 +338,41 @@ mod tests {
             },
         ];
         for place in places {
-            let text = longest(place).text();
-            assert!(text.len() <= 255, "{}", text.len());
+            let challenge = longest(place);
+            let mut texts = vec![challenge.text()];
+            for account in (1..=127).map(|bytes| "x".repeat(bytes)) {
+                texts.push(challenge.text_for(Aim::Destination(Provider::Paypal, &account)));
+                texts.push(challenge.text_for(Aim::Payee(&account)));
+            }
+            for text in texts {
+                assert!(text.len() <= 255, "{}", text.len());
+            }
+        }
+    }
+
+    #[test]
+    fn a_text_for_a_destination_is_valid_for_no_other() {
+        let long = |domain: &str| format!("{}@{domain}", "a".repeat(100));
+        let (one, other) = (long("one.example"), long("two.example"));
+        let aims = [
+            Aim::Destination(Provider::Paypal, "a@b.example"),
+            Aim::Destination(Provider::Paypal, "a@b.example.org"),
+            Aim::Destination(Provider::Stripe, "a@b.example"),
+            Aim::Destination(Provider::Paypal, &one),
+            Aim::Destination(Provider::Paypal, &other),
+            Aim::Own("a@b.example"),
+            Aim::Payee("a@b.example"),
+            Aim::Payee(&one),
+            Aim::Payee(&other),
+        ];
+        for signed in aims {
+            let text = new().text_for(signed);
+            assert!(Challenge::read_for(&text, Aim::Settings, "xel:a").is_err());
+            assert!(Challenge::read_for(&new().text(), signed, "xel:a").is_err());
+            for wanted in aims {
+                let read = Challenge::read_for(&text, wanted, "xel:a");
+                assert_eq!(read.is_ok(), signed == wanted, "{text} for {wanted:?}");
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ use raftpool_ledger::command::Scheme;
 use raftpool_ledger::settings::offered;
 use raftpool_ledger::view::LedgerView;
 
+use crate::dto::destination::PaymentDestination;
 use crate::dto::names::SchemeName;
 use crate::dto::owner::{OwnLabel, OwnToken, OwnerSettings};
 
@@ -17,6 +18,7 @@ impl OwnerSettings {
         view: &LedgerView<'_>,
         miner: &str,
         session_expires_at_ms: u64,
+        destination: Option<PaymentDestination>,
     ) -> Result<Self, StateError> {
         let (terms, gate) = (view.terms(miner)?, view.gate(miner)?);
         let settings = view.settings()?.unwrap_or_default();
@@ -34,6 +36,7 @@ impl OwnerSettings {
             is_hidden: view.is_hidden(miner)?,
             is_token_required: gate.is_required,
             is_owned_by_account: view.owning_user(miner)?.is_some(),
+            destination,
             tokens: gate.tokens.into_iter().map(token).collect(),
             labels: labels
                 .into_iter()

@@ -12,6 +12,7 @@ use utoipa_axum::routes;
 
 use super::asking::Answer;
 use crate::app::App;
+use crate::dto::destination::PaymentDestination;
 use crate::dto::incentive::{BindReferral, OwnReferral};
 use crate::dto::owner::{
     ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerChallenge, OwnerSettings,
@@ -46,6 +47,7 @@ pub(super) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(revoke_token))
         .routes(routes!(referral, bind_referral))
         .routes(routes!(payout_proof))
+        .merge(super::destinations::resources())
         .layer(axum::extract::DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
@@ -444,8 +446,12 @@ async fn change_and_read(
 }
 
 async fn read(app: &App, session: Session, min_index: Option<u64>) -> Answer<OwnerSettings> {
+    let accounts = app.desk.as_ref().map(|desk| desk.accounts.clone());
+    let now_ms = app.clock.now_ms();
     let read = app.private.read(min_index, move |view| {
-        OwnerSettings::read(view, &session.miner, session.expires_at_ms)
+        let destination =
+            PaymentDestination::read(view, accounts.as_ref(), &session.miner, now_ms)?;
+        OwnerSettings::read(view, &session.miner, session.expires_at_ms, destination)
     });
     read.await
 }

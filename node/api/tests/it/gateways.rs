@@ -1,13 +1,14 @@
 //! Payment gateways over HTTP, with amounts that were worked out by hand.
 
 mod accounts;
+mod destinations;
 mod operators;
 
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::Registry;
-use raftpool_api::{About, CoinParts, GatewayAccess, Onboarding};
+use raftpool_api::{About, CoinParts, GatewayAccess, Onboarding, OnboardingError};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
@@ -21,7 +22,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
-use crate::browser::Browser;
+use crate::browser::{Browser, Reply, signed};
 use crate::doubles::TestFacts;
 use crate::support::{TestControl, TestIssuer, TestPool};
 
@@ -39,10 +40,13 @@ impl GatewayAccess for TestGateways {
         account: Option<&'a str>,
         country: &'a str,
         return_url: &'a str,
-    ) -> BoxFuture<'a, Result<Onboarding, String>> {
+    ) -> BoxFuture<'a, Result<Onboarding, OnboardingError>> {
         Box::pin(async move {
             if country == "FR" {
-                return Err("cannot reach Stripe".to_owned());
+                return Err(OnboardingError::Unavailable("cannot reach Stripe".into()));
+            }
+            if country == "AU" {
+                return Err(OnboardingError::UnsupportedCountry);
             }
             let account = account.map_or_else(|| format!("acct_{country}"), str::to_owned);
             let url = format!("https://stripe.example/{account}?return={return_url}");
@@ -121,13 +125,23 @@ async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
     Ok(browser)
 }
 
-/// The same, whose coins are in a reserved PayPal sale.
+/// Has the wallet sign for the destination of the miner at this path.
+async fn sign(who: &Browser, miner: &str) -> Result<()> {
+    let path = |rest| format!("{miner}/destination/{rest}");
+    let challenge = who.post(&path("challenge"), Value::Null).await?;
+    let proof = signed(&challenge.text("text")?);
+    who.put(&path("signature"), proof).await?.expect(204)?;
+    Ok(())
+}
+
+/// An owner whose coins are in a reserved PayPal sale.
 pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> Result<Browser> {
     let browser = owner(pool, name, miner).await?;
     browser
         .put(&method_of(miner), paypal())
         .await?
         .expect(204)?;
+    sign(&browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
     pool.propose(Body::ConfirmDestination(ConfirmDestination {
         miner: miner.into(),

@@ -126,6 +126,17 @@ fn miner_terms(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
         let when = ago(hold.since_ms, now_ms);
         let _ = writeln!(lines, "held      by {author} {when}: {reason}");
     }
+    if let Some(destination) = &terms.destination {
+        let account = destination.account.as_deref();
+        let account = plain(account.unwrap_or("an account that this node cannot decrypt"));
+        let state = match (destination.awaits_signature, destination.effective_at_ms) {
+            (true, _) => "awaits the wallet's signature",
+            (false, Some(_)) => "in its waiting period",
+            (false, None) => "in effect",
+        };
+        let provider = &destination.provider;
+        let _ = writeln!(lines, "gateway   {provider} to {account} ({state})");
+    }
     lines
 }
 
@@ -146,6 +157,7 @@ mod tests {
             },
             "preferred_by": "eve", "preferred_at_ms": 0,
             "hold": {"address": "xel:a", "reason": "r", "author": "eve", "since_ms": 0},
+            "destination": {"provider": "paypal", "account": "a@b.example", "awaits_signature": true},
         });
         let answer = serde_json::from_value(answer).unwrap();
         assert_eq!(
@@ -155,7 +167,8 @@ mod tests {
              threshold 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\
              scheme    solo (set for this miner)\n\
              set       by eve 1 minute ago\n\
-             held      by eve 1 minute ago: r\n"
+             held      by eve 1 minute ago: r\n\
+             gateway   paypal to a@b.example (awaits the wallet's signature)\n"
         );
     }
 }

@@ -1,7 +1,7 @@
 //! Choosing a payout method, and who can see it.
 
 use super::*;
-use crate::browser::{PASSWORD, signed};
+use crate::browser::PASSWORD;
 use crate::socket::AdminSocket;
 use crate::support::{BOB, NOW_MS};
 
@@ -20,6 +20,7 @@ async fn a_destination_waits_two_days_and_nothing_is_quoted_without_a_price() ->
 
     let typed = json!({"provider": "PayPal", "email": " Carol@Example.org "});
     carol.put(&method_of(CAROL), typed).await?.expect(204)?;
+    sign(&carol, &format!("/api/v1/miners/{CAROL}")).await?;
     let methods = read(&carol, METHODS).await?;
     assert_eq!(
         pick(&methods["terms"], &["price_nano", "minimum", "daily_limit"]),
@@ -104,16 +105,20 @@ async fn a_stripe_account_is_accepted_once_it_is_ready_and_only_from_its_user() 
     let onboard = async |body: Value| carol.post(&start, body).await;
     let stripe = |ticket: &str| json!({"provider": "stripe", "ticket": ticket});
     onboard(json!({"country": "Germany"})).await?.expect(400)?;
+    onboard(json!({"country": "AU"})).await?.expect(400)?;
     let outage = onboard(json!({"country": "FR"})).await?;
     assert_eq!(outage.code(), "gateway_unavailable");
     let unfinished = onboard(json!({"country": "US"})).await?.text("ticket")?;
     let early = carol.put(&method_of(CAROL), stripe(&unfinished)).await?;
     assert_eq!(early.code(), "onboarding_incomplete");
 
-    let ticket = onboard(json!({"country": " de"})).await?.text("ticket")?;
-    let url = onboard(json!({"ticket": ticket})).await?.text("url")?;
+    let url = onboard(json!({"ticket": unfinished})).await?.text("url")?;
     let page = pool.url("/account/payouts");
-    assert_eq!(url, format!("https://stripe.example/acct_DE?return={page}"));
+    assert_eq!(url, format!("https://stripe.example/acct_US?return={page}"));
+
+    // A stolen ticket must not reopen the form that sets the bank account.
+    let ticket = onboard(json!({"country": " de"})).await?.text("ticket")?;
+    assert_eq!(onboard(json!({"ticket": ticket})).await?.text("url")?, page);
     let bob = owner(&pool, "bob", BOB).await?;
     for foreign in [ticket.as_str(), "acct_DE"] {
         let reply = bob.put(&method_of(BOB), stripe(foreign)).await?;
@@ -187,6 +192,7 @@ async fn a_coin_with_twelve_decimals_is_sold_for_yen_under_its_prefix() -> Resul
         let path = format!("{MONERO}/addresses/{CAROL}/{rest}");
         carol.put(&path, body).await?.expect(204)?;
     }
+    sign(&carol, &format!("/api/v1/coins/monero/miners/{CAROL}")).await?;
     pool.clock.advance(2 * DAY_MS);
     pool.in_coin(SAMPLE_COIN, || reserve(&pool, CAROL, 1))?;
     carol.log_in("carol", PASSWORD).await?.expect(201)?;

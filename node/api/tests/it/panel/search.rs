@@ -62,7 +62,7 @@ async fn accounts_are_found_by_name_address_role_and_state() -> anyhow::Result<(
     let ann = scene.read("/users/by-name/Ann").await?;
     assert_eq!(
         ann["addresses"],
-        json!([{"address": ALICE, "is_owned": false}])
+        json!([{"address": ALICE, "is_owned": false, "destination": null}])
     );
     assert_eq!(ann["sessions"], 1);
     scene

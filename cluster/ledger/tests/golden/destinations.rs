@@ -1,0 +1,20 @@
+//! A destination that the wallet signs for, and its removal.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ChangeByOwner, CredentialKind, Provider};
+use raftpool_ledger::testing::{log_in, sample_destination, sign_destination};
+use raftpool_ledger::users::credential_hash;
+
+pub fn story() -> Vec<Body> {
+    vec![
+        log_in(110, CredentialKind::Session, "destination"),
+        sample_destination("destination", "seller", Provider::Paypal, 8),
+        sign_destination("seller", 8),
+        Body::ChangeByOwner(ChangeByOwner {
+            miner: "seller".into(),
+            session_hash: credential_hash("destination").to_vec(),
+            removes_destination: true,
+            ..ChangeByOwner::default()
+        }),
+    ]
+}

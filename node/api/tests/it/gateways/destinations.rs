@@ -1,0 +1,133 @@
+//! Promise P13: a destination needs the wallet's signature, and its owner and the operators can see it.
+
+use super::*;
+use crate::browser::PASSWORD;
+use crate::socket::AdminSocket;
+use crate::support::{BOB, NOW_MS};
+
+const MINER: &str = "/api/v1/miners/xet:carol";
+
+async fn challenge(who: &Browser, kind: &str) -> Result<String> {
+    let reply = who.post(&format!("{MINER}/{kind}"), Value::Null).await?;
+    reply.text("text")
+}
+
+async fn submit(who: &Browser, body: Value) -> Result<Reply> {
+    let path = format!("{MINER}/destination/signature");
+    who.put(&path, body).await
+}
+
+/// A browser without an account, which has signed in with the wallet.
+async fn wallet(pool: &TestPool) -> Result<Browser> {
+    let browser = pool.browser();
+    let proof = signed(&challenge(&browser, "challenge").await?);
+    let opened = browser.post(&format!("{MINER}/session"), proof).await?;
+    Ok(browser.bearing(&opened.text("session")?))
+}
+
+async fn state(who: &Browser) -> Result<Value> {
+    let methods = read(who, &format!("{ACCOUNT}/payout-methods")).await?;
+    Ok(pick(
+        &methods["items"][0],
+        &["awaits_signature", "obstacle"],
+    ))
+}
+
+#[tokio::test]
+async fn only_a_signature_over_the_stored_destination_confirms_it() -> Result<()> {
+    let pool = TestPool::with_accounts().await?;
+    offer(&pool)?;
+    let carol = owner(&pool, "carol", CAROL).await?;
+    let path = format!("{MINER}/destination/challenge");
+    carol.post(&path, Value::Null).await?.expect(404)?;
+    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    let text = challenge(&carol, "destination/challenge").await?;
+    let words = " to send your payouts to PayPal carol@example.org. ";
+    assert!(text.contains(words), "{text}");
+
+    let swapped = json!({"provider": "paypal", "email": "eve@example.org"});
+    carol.put(&method_of(CAROL), swapped).await?.expect(204)?;
+    let for_settings = signed(&challenge(&carol, "challenge").await?);
+    let for_ownership = carol.sign("own", "carol", CAROL).await?;
+    let session = wallet(&pool).await?;
+    for body in [signed(&text), for_settings, for_ownership] {
+        for who in [&carol, &session] {
+            assert_eq!(submit(who, body.clone()).await?.code(), "challenge_refused");
+        }
+    }
+    let unsigned = challenge(&carol, "destination/challenge").await?;
+    let forged = json!({"text": unsigned, "signature": "00".repeat(64)});
+    assert_eq!(submit(&session, forged).await?.code(), "signature_wrong");
+    let as_login = carol.post(&format!("{MINER}/session"), signed(&text)).await;
+    assert_eq!(as_login?.code(), "challenge_refused");
+
+    pool.clock.advance(2 * DAY_MS);
+    carol.log_in("carol", PASSWORD).await?.expect(201)?;
+    assert_eq!(state(&carol).await?, json!([true, "unsigned"]));
+    sign(&carol, MINER).await?;
+    assert_eq!(state(&carol).await?, json!([false, null]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn after_securing_only_a_new_signature_resumes_sales() -> Result<()> {
+    const NEW: &str = "an entirely different passphrase";
+    let pool = TestPool::with_accounts().await?;
+    offer(&pool)?;
+    let carol = owner(&pool, "carol", CAROL).await?;
+    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    pool.clock.advance(2 * DAY_MS);
+    carol.log_in("carol", PASSWORD).await?.expect(201)?;
+    let used = signed(&challenge(&carol, "destination/challenge").await?);
+    submit(&carol, used.clone()).await?.expect(204)?;
+
+    let (secure, body) = (format!("{ACCOUNT}/secure"), json!({"password": NEW}));
+    carol.post(&secure, body).await?.expect(204)?;
+    carol.log_in("carol", NEW).await?.expect(201)?;
+    assert_eq!(submit(&carol, used).await?.code(), "refused");
+    assert_eq!(state(&carol).await?, json!([true, "unsigned"]));
+    sign(&wallet(&pool).await?, MINER).await?;
+    assert_eq!(state(&carol).await?, json!([false, null]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_wallet_and_operators_see_a_destination_and_the_wallet_removes_it() -> Result<()> {
+    let scene = crate::panel::scene::Scene::begin().await?;
+    let pool = &scene.pool;
+    offer(pool)?;
+    let carol = owner(pool, "carol", CAROL).await?;
+    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    let shown = json!({
+        "provider": "paypal",
+        "account": EMAIL,
+        "awaits_signature": true,
+        "effective_at_ms": NOW_MS + 2 * DAY_MS,
+    });
+    let (wallet, settings) = (wallet(pool).await?, format!("{MINER}/settings"));
+    assert_eq!(read(&wallet, &settings).await?["destination"], shown);
+    let miner = scene.read(&format!("/miners/{CAROL}")).await?;
+    assert_eq!(miner["destination"], shown);
+    let account = scene.read("/users/by-name/carol").await?;
+    assert_eq!(account["addresses"][0]["destination"], shown);
+    let keyless = AdminSocket::over(&pool.cluster).await?;
+    let miner = keyless.get(&format!("/admin/v1/miners/{CAROL}")).await?;
+    assert_eq!(miner["destination"]["awaits_signature"], true);
+
+    let follower = owner(pool, "bob", BOB).await?;
+    follower.follow(CAROL).await?;
+    let path = format!("{MINER}/destination");
+    let proof = signed(&challenge(&wallet, "destination/challenge").await?);
+    for other in [pool.browser(), follower, carol.link().await?] {
+        let request = format!("{path}/challenge");
+        other.post(&request, Value::Null).await?.expect(401)?;
+        submit(&other, proof.clone()).await?.expect(401)?;
+        other.delete(&path).await?.expect(401)?;
+    }
+    assert!(!pool.json(MINER).await?.to_string().contains(EMAIL));
+
+    wallet.delete(&path).await?.expect(204)?;
+    assert_eq!(read(&wallet, &settings).await?["destination"], Value::Null);
+    assert_eq!(state(&carol).await?, json!([false, "no_destination"]));
+    Ok(())
+}
