@@ -12,8 +12,8 @@ const TELLER = { name: "teller", password: PASSWORD };
 
 export function panelTests(world) {
   const story = (name, steps, options) => test(name, () => visit(world, steps, options));
-  story("an owner asks for two approvals, with before and after, and fills the reserve", setUp);
   story("an owner sees what incentives cost, sets them, fills the pot and ends them", offer);
+  story("an owner asks for two approvals, with before and after, and fills the reserve", setUp);
   story("an owner makes a cashier of a viewer, who had no buttons", promote);
   story("on a phone: a miner is found, held, banned and given a token", support, { view: "phone" });
   story("two operators approve a payout on two nodes while the leader is killed", approve);
@@ -239,7 +239,7 @@ async function approve(page, world) {
     await open(other, "Payouts");
     await button(other, "Approve").click();
     await send(other, { Reason: "payees checked" });
-    await dialog(other).getByText("48 hours after receiving the role").waitFor();
+    await dialog(other).getByText("until the role is confirmed").waitFor();
     await world.pool.run(["account", "role", world.pool.config(first), TELLER.name, "cashier"]);
     await confirm(other, { Reason: "payees checked" });
     await other.getByText("A second operator must also approve").waitFor();

@@ -46,6 +46,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<
         books.put(key::created_with(), &row::Reference { number });
     }
     incentives::bonus::announce(books, settings)?;
+    sales::settings::announce(books, settings)?;
     books.put(key::settings(), settings);
     audit(
         books,

@@ -47,7 +47,7 @@ pub(crate) enum PoolCommand {
     History(ChangesArgs),
     /// Show the ledger accounts and the PPS and FPPS reserve's risk of depletion
     Accounts(LookArgs),
-    /// Move funds between accounts: fund the reserve or the bonus pool, or donate
+    /// Move funds between accounts: fund the reserve or the bonus pool, withdraw bought coins, or donate
     ///
     /// The following moves are allowed: from deposits to the reserve, after you have sent coins to
     /// the pool's address; from the reserve to fees_pps or fees_fpps; from a fee account to the
@@ -56,6 +56,9 @@ pub(crate) enum PoolCommand {
     ///
     /// The bonus pool (account bonus) can be funded from deposits, a fee account or rounding. While
     /// no bonus is announced, its funds can move to fees_pplns or the reserve.
+    ///
+    /// Coins that the pool has bought through a payment gateway (account bought) can move to a
+    /// miner's balance, which withdraws them, to a fee account or to the reserve.
     ///
     /// Deposits are checked against the wallet. For corrections, move funds from any pool account
     /// to deposits or reconciled, or between those accounts and a miner.

@@ -9,15 +9,17 @@ use crate::arithmetic::take;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::coin::Currency;
-use crate::command::{Account, MoveFunds, Settings};
+use crate::command::{Account, Fact, MoveFunds, SecurityEvent, Settings};
 use crate::draft::Draft;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
+use crate::notices::events::announce;
 use crate::payouts::recovery;
 use crate::stop::Stop;
+use crate::users::policy;
 use crate::version::known::WALLET_VERSION;
 use crate::version::{has_corrections, is_finalized};
-use crate::{Outcome, Rejection, incentives, key};
+use crate::{ACCESS_VERSION, Outcome, Rejection, incentives, key};
 
 /// Moves money. The ledger cannot see the wallet: the proposer checks a deposit against it.
 pub(crate) fn move_funds(
@@ -123,7 +125,8 @@ pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(),
     debit(books, open, to, amount_atomic)
 }
 
-/// Takes earnings back from a miner; what the balance does not cover becomes debt.
+/// Takes earnings back from a miner, moved funds first, and notifies the address's followers. What the
+/// balance does not cover becomes debt.
 pub(crate) fn debit(
     books: &mut Draft<'_>,
     mut open: OpenMiner,
@@ -141,6 +144,15 @@ pub(crate) fn debit(
     }
     books.lend_up_to(&mut open, amount_atomic)?;
     books.transfer_of(&mut open, Account::Mature, to, amount_atomic)?;
+    open.miner.moved_atomic = open.miner.moved_atomic.saturating_sub(amount_atomic);
+    if amount_atomic > 0 && is_finalized(books, ACCESS_VERSION)? {
+        let fact = Fact {
+            miner: open.address.clone(),
+            amount_atomic,
+            ..policy::fact(SecurityEvent::BalanceDebited)
+        };
+        announce(books, fact)?;
+    }
     books.close_miner(open)
 }
 

@@ -14,7 +14,7 @@ use crate::draft::Draft;
 use crate::incentives::day_of;
 use crate::journal::Subject;
 use crate::payouts::fee_budget::SOURCES;
-use crate::payouts::recovery;
+use crate::payouts::{moved, recovery};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::settings::is_fee_borne_by_pool;
 use crate::stop::Stop;
@@ -76,8 +76,13 @@ pub(crate) fn pay_recipients(
     }
     let available_atomic = ledger.view().pool_fees()?.available_atomic;
     ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
+    let mut left_atomic = available_atomic;
     for (address, share_bps) in &settings.fee_recipients_bps {
-        credit(ledger, address, basis_points(available_atomic, *share_bps))?;
+        let amount_atomic = basis_points(available_atomic, *share_bps);
+        let moved_atomic =
+            moved::take_share(ledger, Account::FeesPplns, amount_atomic, left_atomic)?;
+        credit(ledger, address, amount_atomic, moved_atomic)?;
+        left_atomic = take(left_atomic, amount_atomic, "available fees")?;
     }
     let next_day = day_of(ledger.time_ms) + 1;
     ledger.change(key::fee_payments(), |payments| {
@@ -110,7 +115,7 @@ pub(crate) fn withdraw(
         return Err(invalid("amount_atomic", problem).into());
     }
     ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, &command.reason);
-    for (source, amount_atomic) in credit(ledger, &command.miner, command.amount_atomic)? {
+    for (source, amount_atomic) in credit(ledger, &command.miner, command.amount_atomic, 0)? {
         let moved = row::audit::Change::FundsMoved(MoveFunds {
             from: source.into(),
             to: Account::Mature.into(),
@@ -129,10 +134,12 @@ pub(crate) fn withdraw(
 
 /// Credits fees to a balance, and returns what each account gave. Whatever the address was paid in a
 /// period that a restore lost is offset, so that the same fees are not paid twice (promise P3).
+/// `moved_atomic` is the part that an operator has moved into the fee accounts.
 fn credit(
     ledger: &mut Draft<'_>,
     address: &str,
     amount_atomic: u64,
+    moved_atomic: u64,
 ) -> Result<Vec<(Account, u64)>, Stop> {
     let mut parts = Vec::new();
     if amount_atomic == 0 {
@@ -149,6 +156,7 @@ fn credit(
         }
     }
     take(0, left_atomic, "pool fees")?;
+    moved::mark(&mut open.miner, moved_atomic);
     recovery::offset(ledger, &mut open, amount_atomic)?;
     ledger.close_miner(open)?;
     Ok(parts)

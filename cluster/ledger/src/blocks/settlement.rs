@@ -36,21 +36,15 @@ pub(crate) fn settle(
     command: &SettleBlock,
 ) -> Result<Outcome, Stop> {
     let mut block = open_block(books, &command.hash)?;
+    block.is_moved |= books.journal.is_marking;
+    books.journal.is_marking = block.is_moved;
     let amount_atomic = command.amount_atomic;
     check_amount(books, amount_atomic)?;
-    let reason = &command.reason;
-    if !reason.is_empty() {
-        check_reason(reason)?;
-        let confirmed = row::BlockConfirmed {
-            hash: command.hash.clone(),
-            amount_atomic,
-        };
-        audit(books, reason, Change::BlockConfirmed(confirmed))?;
-    }
+    audit_confirmation(books, command)?;
     books.begin_entry(
         EntryKind::BlockSettled,
         Subject::Block(block.number),
-        reason,
+        &command.reason,
     );
     books.transfer(Account::Immature, Account::Expected, block.expected_atomic)?;
     let mut settled = row::Settled {
@@ -107,6 +101,19 @@ pub(crate) fn settle(
     Ok(Outcome::Done)
 }
 
+/// Only an operator gives a reason.
+fn audit_confirmation(ledger: &mut Draft<'_>, command: &SettleBlock) -> Result<(), Stop> {
+    if !command.reason.is_empty() {
+        check_reason(&command.reason)?;
+        let confirmed = row::BlockConfirmed {
+            hash: command.hash.clone(),
+            amount_atomic: command.amount_atomic,
+        };
+        audit(ledger, &command.reason, Change::BlockConfirmed(confirmed))?;
+    }
+    Ok(())
+}
+
 /// Hands out the next part of a settled block; all of it was handed out when it is done already.
 pub(crate) fn distribute(
     books: &mut Draft<'_>,
@@ -120,6 +127,7 @@ pub(crate) fn distribute(
     if settled.next_miner == 0 {
         return Ok(Outcome::Done);
     }
+    books.journal.is_marking = block.is_moved;
     let subject = Subject::Block(block.number);
     books.begin_entry(EntryKind::BlockDistributed, subject, "");
     // Incentives that came after the block have nothing of its fee.

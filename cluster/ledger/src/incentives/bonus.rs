@@ -11,11 +11,11 @@ use crate::check::invalid;
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
 use crate::journal::Subject;
-use crate::key;
-use crate::payouts::recovery;
+use crate::payouts::{moved, recovery};
 use crate::record::{damaged, wide, wide_bytes};
 use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::{has_corrections, is_finalized};
+use crate::{ACCESS_VERSION, key};
 
 /// Keeps a bonus that new settings announce from being paid for a period that is over already.
 pub(crate) fn announce(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
@@ -84,9 +84,15 @@ pub(super) fn enter(
     books: &mut Draft<'_>,
     bonus: &mut Bonus,
     party: &[Member],
-    pool_address: &str,
+    settings: &Settings,
 ) -> Result<(), Stop> {
-    let period = period_of(bonus);
+    let (period, pool_address) = (period_of(bonus), &settings.pool_address);
+    // By placing holds, one operator chooses who shares the bonus.
+    bonus.is_moved |= moved::requires_two_approvals(settings)
+        && party
+            .iter()
+            .any(|each| each.is_held() && each.days.work(period) > 0)
+        && is_finalized(books, ACCESS_VERSION)?;
     let members = party.iter().filter(|each| each.may_share(pool_address));
     let progress = Days::of(members.clone()).progress(period);
     if !progress.reaches(&bonus.rules.unwrap_or_default(), wide(&bonus.pool_work)?) {
@@ -136,6 +142,10 @@ pub(super) fn pay_some(
     for (number, part) in &mut parts {
         let amount = share_of(bonus.pot_atomic, wide(&part.work)?, shared_work);
         let mut open = books.open_miner_of_number(*number)?;
+        let left_atomic = bonus.pot_atomic.saturating_sub(bonus.paid_atomic);
+        let moved_atomic = moved::take_share(books, Account::Bonus, amount, left_atomic)?;
+        let moved_atomic = if bonus.is_moved { amount } else { moved_atomic };
+        moved::mark(&mut open.miner, moved_atomic);
         books.transfer_of(&mut open, Account::Bonus, Account::Mature, amount)?;
         if is_before_restore {
             recovery::offset(books, &mut open, amount)?;

@@ -99,7 +99,7 @@ fn count_some(
         party.retain(|member| member.miner.counted_day != day);
         rebates::pay(books, &rules, run, &party)?;
         if let Some(bonus) = &mut run.bonus {
-            bonus::enter(books, bonus, &party, &settings.pool_address)?;
+            bonus::enter(books, bonus, &party, settings)?;
         }
     }
     Ok(run.last_miner == miners)

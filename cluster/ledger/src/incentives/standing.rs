@@ -124,7 +124,11 @@ pub(super) struct Member {
 impl Member {
     /// Whether its work counts for a bonus: not that of a held address, or of the pool's own.
     pub(super) fn may_share(&self, pool_address: &str) -> bool {
-        self.miner.payable_from_atomic != crate::miners::NEVER && self.address != pool_address
+        !self.is_held() && self.address != pool_address
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.miner.payable_from_atomic == crate::miners::NEVER
     }
 }
 

@@ -22,6 +22,7 @@ use crate::draft::Draft;
 use crate::invariant::broken;
 use crate::key::{self, Key};
 use crate::miners::OpenMiner;
+use crate::payouts::moved;
 use crate::record::{wide, wide_bytes};
 use crate::stop::{ApplyError, Stop};
 
@@ -35,6 +36,8 @@ pub(crate) struct Journal {
     accounts: Option<row::Accounts>,
     drafts: BTreeMap<EntryKind, NewEntry>,
     current: EntryKind,
+    /// Whether one operator causes the transfers while two approvals are required.
+    pub(crate) is_marking: bool,
 }
 
 /// What an entry is about.
@@ -102,6 +105,9 @@ impl Draft<'_> {
         }
         let amount = signed(amount_atomic)?;
         self.load_accounts()?;
+        if self.journal.is_marking {
+            moved::track_pool(self, (from, to), amount_atomic)?;
+        }
         let journal = &mut self.journal;
         let draft = journal.drafts.entry(journal.current).or_default();
         let accounts = journal.accounts.get_or_insert_default();
@@ -137,6 +143,14 @@ impl Draft<'_> {
         }
         let earned = open.miner.earned_atomic.checked_add_signed(earned);
         open.miner.earned_atomic = earned.ok_or(ApplyError::Overflow { what: "earnings" })?;
+        let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
+        moved::track_miner(
+            &mut open.miner,
+            (from, to),
+            amount_atomic,
+            entry,
+            is_marking,
+        );
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use raftpool_proto::ledger::{self as row, User, UserAction};
 
+use super::limits::any_coin_requires_two_approvals;
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::coin::CoinId;
@@ -10,15 +11,17 @@ use crate::command::{
     CreateUser, CredentialKind, Fact, ManageUser, Role, SecurityEvent, UserState,
 };
 use crate::draft::Draft;
+use crate::incentives::consent;
 use crate::notices::outbox::tell;
 use crate::payouts::approval;
 use crate::record::count;
+use crate::sales::destination;
 use crate::stop::Stop;
 use crate::users::check::check_total;
 use crate::users::credentials::end_sessions;
 use crate::users::{DELAY_MS, life, locks, policy, secrets, securing, store};
-use crate::version::has_security;
-use crate::{Outcome, key};
+use crate::version::{has_security, is_finalized};
+use crate::{ACCESS_VERSION, Outcome, key};
 
 /// Most users with a role.
 pub const OPERATORS_MAX: u64 = 100;
@@ -38,6 +41,7 @@ pub fn action_name(action: UserAction) -> &'static str {
         UserAction::FactorsChanged => "factors_changed",
         UserAction::Invited => "invited",
         UserAction::InvitationRevoked => "invitation_revoked",
+        UserAction::PayeeConfirmed => "payee_confirmed",
     }
 }
 
@@ -81,6 +85,7 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
         }
         Some(Action::Suspend(_)) => {
             user.set_state(UserState::Suspended);
+            destination::stop_sales(books, &mut user)?;
             end_sessions(&mut user, None);
             UserAction::Suspended
         }
@@ -109,6 +114,10 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
                 false => secrets::set_password(books, &mut user, sealed, None)?,
             }
             UserAction::PasswordSet
+        }
+        Some(Action::ConfirmPayee(payee)) => {
+            consent::confirm(books, &user, payee)?;
+            UserAction::PayeeConfirmed
         }
         Some(Action::Delete(_)) => UserAction::Deleted,
     };
@@ -145,11 +154,18 @@ pub(super) fn set_role(
     }
     // Who can open the admin socket controls the node anyway.
     if !is_from_panel {
-        user.approves_from_ms = 0;
+        (user.approves_from_ms, user.factor_counts_from_ms) = (0, 0);
+        user.is_unconfirmed_approver = false;
     }
     if user.role() < Role::Cashier && role >= Role::Cashier && has_security(books)? {
         if is_from_panel {
-            user.approves_from_ms = books.time_ms.saturating_add(DELAY_MS);
+            // No delay would keep an owner from being both approvers.
+            user.is_unconfirmed_approver =
+                is_finalized(books, ACCESS_VERSION)? && any_coin_requires_two_approvals(books)?;
+            user.approves_from_ms = match user.is_unconfirmed_approver {
+                true => 0,
+                false => books.time_ms.saturating_add(DELAY_MS),
+            };
         }
         let fact = Fact {
             name: user.name.clone(),

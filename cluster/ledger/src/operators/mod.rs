@@ -1,32 +1,33 @@
-//! Operators: users with a role, and the one table of which role may give which command.
+//! Operators: users with a role. The table in `access` says which role may give which command.
 //!
 //! A bare command comes from a node or its admin socket and may do anything. One from the panel is
 //! wrapped with its session, so that a session or role that ended after the click lets nothing through.
 
 pub(crate) mod invitations;
+mod limits;
 mod manage;
 
 pub use crate::names::role_name;
 pub use invitations::{INVITATION_TIME_MS, INVITATIONS_MAX};
+pub(crate) use limits::delay_first_factor;
 pub use manage::{OPERATORS_MAX, action_name};
 pub(crate) use manage::{create, keep, manage};
 
 use raftpool_proto::ledger::{self as row, User};
 
+use crate::access::role_needed;
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
-use crate::command::manage_user::Action;
-use crate::command::{
-    ByOperator, Command, CredentialKind, Role, SaleState, SecondFactorRule, Settings,
-};
+use crate::command::{ByOperator, Command, CredentialKind, Role, SecondFactorRule, Settings};
 use crate::draft::Draft;
+use crate::payouts::moved::{is_cancellation, requires_two_approvals};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
-use crate::version::has_security;
-use crate::{Outcome, UserRejection, commands, key, sales};
+use crate::version::{has_security, is_finalized};
+use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key, sales};
 
 /// Every role, the least first.
 pub const ROLES: [Role; 5] = [
@@ -36,57 +37,6 @@ pub const ROLES: [Role; 5] = [
     Role::Cashier,
     Role::Owner,
 ];
-
-/// The least role that may give a command in the panel; none when no role may.
-pub fn role_needed(body: &Body) -> Option<Role> {
-    match body {
-        Body::HoldAddress(_) | Body::BanWorker(_) | Body::LiftBan(_) | Body::RevokeToken(_) => {
-            Some(Role::Support)
-        }
-        Body::ImposeBan(_) | Body::LiftBroadBan(_) => Some(Role::Support),
-        // These say what the chain did, or that the books were restored.
-        Body::PausePayouts(pause)
-            if pause.until_reconciled
-                || pause.unexplained_nonce > 0
-                || !pause.executed_tx_hash.is_empty() =>
-        {
-            None
-        }
-        Body::PausePayouts(pause) if pause.paused => Some(Role::Support),
-        Body::PausePayouts(_)
-        | Body::ApprovePayout(_)
-        | Body::RejectPayout(_)
-        | Body::ReleasePayout(_)
-        | Body::AcknowledgeBlock(_)
-        | Body::SetMinerPreferences(_)
-        | Body::MakeToken(_)
-        | Body::RequireToken(_) => Some(Role::Cashier),
-        Body::ChangeSettings(_)
-        | Body::SetBranding(_)
-        | Body::MoveFunds(_)
-        | Body::WithdrawFees(_)
-        | Body::ReverseMove(_)
-        | Body::AdoptBlock(_) => Some(Role::Owner),
-        Body::SettleBlock(block) if !block.reason.is_empty() => Some(Role::Owner),
-        Body::PauseGateway(pause) if pause.until_reconciled => None,
-        Body::PauseGateway(pause) if pause.paused => Some(Role::Support),
-        Body::ResolveSale(sale) if sale.from() == SaleState::Reserved => Some(Role::Cashier),
-        Body::PauseGateway(_) | Body::ApproveSale(_) => Some(Role::Cashier),
-        Body::ResolveSale(_) | Body::WaiveReconciliation(_) => Some(Role::Owner),
-        Body::ChangeInvitation(_) => Some(Role::Owner),
-        Body::ManageUser(command) => match command.action.as_ref()? {
-            Action::Activate(_)
-            | Action::Suspend(_)
-            | Action::Unlock(_)
-            | Action::RemoveFactors(_)
-            | Action::EndCredentials(_) => Some(Role::Support),
-            Action::SetRole(_) | Action::Delete(_) => Some(Role::Owner),
-            // Who could set it could act under another's name.
-            Action::SetPassword(_) => None,
-        },
-        _ => None,
-    }
-}
 
 /// The role of this name, in any case of letters.
 pub fn role_of_name(name: &str) -> Option<Role> {
@@ -133,14 +83,18 @@ pub(crate) fn act(
     }
     check_role(books, &operator, body)?;
     let has_security = has_security(books)?;
-    // Stopping payouts does no harm, and may be urgent.
-    if !(has_security && matches!(body, Body::PausePayouts(pause) if pause.paused)) {
+    let has_access_rules = is_finalized(books, ACCESS_VERSION)?;
+    // Stopping payments does no harm, and may be urgent.
+    let is_pause = match body {
+        Body::PausePayouts(pause) => pause.paused && has_security,
+        Body::PauseGateway(pause) => pause.paused && has_access_rules,
+        _ => false,
+    };
+    if !is_pause {
         if !is_stepped_up(&session, books.time_ms) {
             return Err(UserRejection::StepUpNeeded.into());
         }
-        if !has_second_factor(&operator) && books.view().operators_need_second_factor(settings)? {
-            return Err(UserRejection::OperatorFactorNeeded.into());
-        }
+        check_second_factor(books, settings, &operator)?;
     }
     if has_security && weakens_two_approvals(settings, body) {
         return Err(UserRejection::ApprovalsWeakened.into());
@@ -150,6 +104,9 @@ pub(crate) fn act(
         "fee_recipients_bps",
         "can be changed only on the command line while two approvals are required",
     )?;
+    if has_access_rules {
+        limits::check_settings(books, settings, body)?;
+    }
     books.author_id = operator.id;
     require(
         books.author == operator.name,
@@ -175,7 +132,27 @@ pub(crate) fn act(
         )?;
     }
     let coin = commands::coin_for(body, books.coin.id);
-    books.in_coin(coin, |draft| commands::run(draft, body))
+    let is_marking = has_access_rules && requires_two_approvals(settings) && !is_cancellation(body);
+    books.in_coin(coin, |draft| {
+        draft.journal.is_marking = is_marking;
+        commands::run(draft, body)
+    })
+}
+
+fn check_second_factor(
+    ledger: &Draft<'_>,
+    settings: &Settings,
+    operator: &User,
+) -> Result<(), Stop> {
+    if !ledger.view().operators_need_second_factor(settings)? {
+        Ok(())
+    } else if !has_second_factor(operator) {
+        Err(UserRejection::OperatorFactorNeeded.into())
+    } else if ledger.time_ms < operator.factor_counts_from_ms {
+        Err(UserRejection::OperatorFactorPending.into())
+    } else {
+        Ok(())
+    }
 }
 
 impl LedgerView<'_> {
@@ -221,8 +198,7 @@ fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
         return false;
     };
     let wanted = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
-    present.payout_two_approvals
-        && present.payout_approval_above_atomic.is_some()
+    requires_two_approvals(present)
         && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
 }
 

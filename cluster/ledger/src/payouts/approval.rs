@@ -9,9 +9,10 @@ use row::payout::End;
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
-use crate::command::{ApprovePayout, RejectPayout, Settings};
+use crate::command::{ApprovePayout, Payee, RejectPayout, Settings};
 use crate::draft::Draft;
 use crate::notices::events;
+use crate::payouts::moved;
 use crate::payouts::open::{all_open, give_back, open};
 use crate::payouts::pause::pause_for;
 use crate::quota::DAY_MS;
@@ -44,30 +45,53 @@ pub(crate) fn watch(books: &mut Draft<'_>, settings: &Settings, body: &Body) -> 
     Ok(())
 }
 
-/// Whether a new payout of these debits may only be signed when approved. Counts it if not.
+/// Whether a new payout or sale of these debits needs approval. Counts it if not.
 pub(crate) fn decide(
     books: &mut Draft<'_>,
     settings: &Settings,
     debits: u64,
+    payment: row::UnapprovedPayment,
 ) -> Result<bool, Stop> {
-    let limit = books.view().approval_limit(settings, books.time_ms)?;
-    let is_wanted = limit.is_some_and(|limit| debits > limit);
-    if !is_wanted && let Some(mut watch) = books.view().approval_watch(books.time_ms)? {
+    let (view, now_ms) = (books.view(), books.time_ms);
+    if view.needs_approval(settings, debits, payment.moved_atomic, now_ms)? {
+        return Ok(true);
+    }
+    if let Some(mut watch) = view.approval_watch(now_ms)? {
         watch.unapproved_atomic = watch.unapproved_atomic.saturating_add(debits);
         books.put(key::approval_watch(), &watch);
     }
-    Ok(is_wanted)
+    moved::count(books, payment)?;
+    Ok(false)
 }
 
 impl LedgerView<'_> {
-    /// The most that the next payout may take from balances without approval; none when there is no limit.
+    /// Whether the next payout needs approval if it has these payees.
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn approval_limit(&self, settings: &Settings, now_ms: u64) -> ViewResult<Option<u64>> {
+    pub fn payout_needs_approval(
+        &self,
+        settings: &Settings,
+        payees: &[Payee],
+        now_ms: u64,
+    ) -> ViewResult<bool> {
+        let debits = payees.iter().map(|payee| payee.debit_atomic);
+        let debits = debits.fold(0, u64::saturating_add);
+        self.needs_approval(settings, debits, self.moved_part_of_payees(payees)?, now_ms)
+    }
+
+    fn needs_approval(
+        &self,
+        settings: &Settings,
+        debits: u64,
+        moved_atomic: u64,
+        now_ms: u64,
+    ) -> ViewResult<bool> {
         let used = self.approval_watch(now_ms)?.unwrap_or_default();
         let limit = settings.payout_approval_above_atomic;
-        Ok(limit.map(|limit| limit.saturating_sub(used.unapproved_atomic)))
+        let left = limit.map(|limit| limit.saturating_sub(used.unapproved_atomic));
+        Ok(left.is_some_and(|left| debits > left)
+            || self.exceeds_moved_limit(settings, moved_atomic, now_ms)?)
     }
 
     fn approval_watch(&self, now_ms: u64) -> ViewResult<Option<row::ApprovalWatch>> {
@@ -111,12 +135,14 @@ pub(crate) fn give(
             false => Ok(false),
         };
     }
-    if needs_two
-        && let Some(operator) = books.view().user(books.author_id)?
-        && books.time_ms < operator.approves_from_ms
-    {
+    if needs_two && let Some(operator) = books.view().user(books.author_id)? {
+        if operator.is_unconfirmed_approver {
+            return Err(UserRejection::ApproverNotConfirmed.into());
+        }
         let until_ms = operator.approves_from_ms;
-        return Err(UserRejection::NewApprover { until_ms }.into());
+        if books.time_ms < until_ms {
+            return Err(UserRejection::NewApprover { until_ms }.into());
+        }
     }
     let place = match needs_two && first.is_none() {
         true => first,

@@ -19,6 +19,7 @@ mod day;
 pub(crate) mod fee_budget;
 pub(crate) mod inputs;
 mod late;
+pub(crate) mod moved;
 mod open;
 mod pause;
 mod reconcile;

@@ -29,7 +29,7 @@ pub(crate) fn make_reservation(
 ) -> Result<Outcome, Stop> {
     check_term(books, command.term)?;
     let mut head = books.get_or_default(&key::payout_head())?;
-    let mut open = open_ids(&head);
+    let open = open_ids(&head);
     if open.contains(&command.payout_id) && is_repeated(books, command)? {
         return Ok(Outcome::Done);
     }
@@ -56,6 +56,12 @@ pub(crate) fn make_reservation(
         books.coin.currency,
     )?;
     check_fee_budget(books, settings, command)?;
+    let payment = row::UnapprovedPayment {
+        payout_id: id,
+        sale_id: 0,
+        moved_atomic: books.view().moved_part_of_payees(&command.payees)?,
+    };
+    let needs_approval = approval::decide(books, settings, debits, payment)?;
     books.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
     for payee in &command.payees {
         move_to_in_flight(books, payee)?;
@@ -66,7 +72,6 @@ pub(crate) fn make_reservation(
     }
     let pool_fee_budget_atomic = command.pool_fee_budget_atomic;
     let pool_fee_budget_from = fee_budget::set_aside(books, pool_fee_budget_atomic)?;
-    let needs_approval = approval::decide(books, settings, debits)?;
     let payout = row::Payout {
         id,
         nonce: command.nonce,
@@ -82,16 +87,22 @@ pub(crate) fn make_reservation(
         ..row::Payout::default()
     };
     books.put(key::payout(id), &payout);
-    head.last_id = id;
-    open.push(id);
-    set_open_ids(&mut head, open);
-    head.open_debit_atomic = add(head.open_debit_atomic, debits, "open debits")?;
-    let budgets_atomic = head.open_fee_budget_atomic;
-    head.open_fee_budget_atomic = add(budgets_atomic, pool_fee_budget_atomic, "fee budgets")?;
+    add_open(&mut head, &payout, debits)?;
     head.is_round_unfinished = command.continues_round;
-    head.last_reserved_ms = books.time_ms;
     books.put(key::payout_head(), &head);
     Ok(Outcome::Done)
+}
+
+fn add_open(head: &mut row::PayoutHead, payout: &row::Payout, debits: u64) -> Result<(), Stop> {
+    let mut open = open_ids(head);
+    open.push(payout.id);
+    set_open_ids(head, open);
+    head.last_id = payout.id;
+    head.last_reserved_ms = payout.reserved_at_ms;
+    head.open_debit_atomic = add(head.open_debit_atomic, debits, "open debits")?;
+    let budget_atomic = payout.pool_fee_budget_atomic;
+    head.open_fee_budget_atomic = add(head.open_fee_budget_atomic, budget_atomic, "fee budgets")?;
+    Ok(())
 }
 
 fn is_repeated(books: &Draft<'_>, command: &ReservePayout) -> Result<bool, Stop> {

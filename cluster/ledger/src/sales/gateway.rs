@@ -1,5 +1,6 @@
 //! Pausing a provider, and the results of reconciling with it.
 
+use super::settings::is_offered;
 use super::{Gateway, PROVIDERS, known_provider, provider_title, record_audit};
 use crate::check::{REASON_BYTES_MAX, check_reason, invalid};
 use crate::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliation};
@@ -9,14 +10,33 @@ use crate::quota::DAY_MS;
 use crate::stop::Stop;
 use crate::text::shown;
 use crate::users::check::require;
-use crate::{Outcome, key};
+use crate::version::is_finalized;
+use crate::{ACCESS_VERSION, Outcome, key};
 
 /// The most differences that one reconciliation reports.
 pub const DIFFERENCES_MAX: usize = 32;
 /// How far back sales are looked for when no restore says since when they may be missing.
 const LOST_MS: u64 = 30 * DAY_MS;
 
+/// All coins use one account with a provider, so a pause holds for all that sell through it. Each is
+/// resumed on its own, because it may have been paused for another reason.
 pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+    pause_in_coin(ledger, command)?;
+    if command.paused && !command.until_reconciled && is_finalized(ledger, ACCESS_VERSION)? {
+        let provider = command.provider();
+        ledger.in_each_coin(|coin| {
+            let open = coin.view().open_sales()?;
+            let terms = coin.view().gateway_settings()?;
+            if is_offered(&terms, provider) || open.iter().any(|it| it.provider() == provider) {
+                pause_in_coin(coin, command)?;
+            }
+            Ok(())
+        })?;
+    }
+    Ok(Outcome::Done)
+}
+
+fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
     let provider = known_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;

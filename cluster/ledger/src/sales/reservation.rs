@@ -1,5 +1,7 @@
 //! Reserving a sale, and approving it by the rules of payouts.
 
+use raftpool_proto::ledger::UnapprovedPayment;
+
 use super::idempotency::new_key;
 use super::transition::{enter, find, register, save};
 use super::{NoSale, Sale, describe, record_audit};
@@ -32,9 +34,14 @@ pub(crate) fn reserve(
     let found = view.destination(miner)?;
     let (user_id, destination) = found.ok_or_else(|| rejection(NoSale::NoDestination))?;
     let terms = view.gateway_settings()?;
+    let payment = UnapprovedPayment {
+        payout_id: 0,
+        sale_id: id,
+        moved_atomic: view.moved_part(miner, quote.amount_atomic)?,
+    };
     // A sale must not be a way around the approval limit of payouts.
     let needs_approval = quote.net_minor + quote.fee_minor > terms.approval_above_minor
-        || approval::decide(ledger, settings, quote.amount_atomic)?;
+        || approval::decide(ledger, settings, quote.amount_atomic, payment)?;
     let mut sale = Sale {
         id,
         miner: miner.clone(),

@@ -1,14 +1,66 @@
-//! Validation of the terms on which the pool buys coins.
+//! The terms on which the pool buys coins: their validation, and what follows when they become worse.
 
 use super::known_provider;
-use crate::Rejection;
-use crate::arithmetic::basis_points;
-use crate::command::{GatewaySettings, Provider, Settings};
+use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
+use crate::command::{GatewaySettings, Provider, SecurityEvent, Settings};
+use crate::draft::Draft;
+use crate::notices::outbox::tell;
 use crate::price::is_currency;
+use crate::stop::Stop;
 use crate::users::check::require;
+use crate::users::{DELAY_MS, policy, store};
+use crate::version::is_finalized;
+use crate::{ACCESS_VERSION, Rejection, key};
 
 const CHARGE_BPS_MAX: u32 = 2_000;
 const AMOUNT_MINOR_MAX: u64 = 1_000_000_000_000;
+
+/// Whether a miner can receive less for the same coins under the new terms.
+pub fn are_terms_worse(before: &GatewaySettings, after: &GatewaySettings) -> bool {
+    after.spread_bps > before.spread_bps
+        || after.fee_bps > before.fee_bps
+        || after.fee_minor > before.fee_minor
+        || after.fee_minor > 0 && after.min_minor < before.min_minor
+        || !after.currency.is_empty() && after.currency != before.currency
+}
+
+/// The part of the coins' value that the spread and the fee take of the smallest sale, rounded up.
+pub fn highest_charge_bps(terms: &GatewaySettings) -> u64 {
+    let gross_minor = terms.min_minor;
+    let net_minor = gross_minor.saturating_sub(fee_minor(terms, gross_minor));
+    let kept_bps = WHOLE_BPS.saturating_sub(terms.spread_bps).into();
+    u64::from(WHOLE_BPS) - share_of(kept_bps, net_minor.into(), gross_minor.into())
+}
+
+/// Before the settings are replaced: if their terms are worse, gives the holders of destinations time to
+/// switch back to their wallets.
+pub(crate) fn announce(ledger: &mut Draft<'_>, wanted: &Settings) -> Result<(), Stop> {
+    let Some(after) = wanted.gateway.as_deref() else {
+        return Ok(());
+    };
+    if !is_finalized(ledger, ACCESS_VERSION)?
+        || !are_terms_worse(&ledger.view().gateway_settings()?, after)
+    {
+        return Ok(());
+    }
+    let addresses = ledger.view().addresses_with_destination()?;
+    if addresses.is_empty() {
+        return Ok(());
+    }
+    let from_ms = ledger.time_ms.saturating_add(DELAY_MS);
+    for miner in addresses {
+        if let Some((user_id, _)) = ledger.view().destination(&miner)? {
+            let holder = store::find(ledger, user_id)?;
+            let event = SecurityEvent::SaleTermsChanged;
+            let fact = policy::fact_of(event, ledger.coin.id, &miner, Some(from_ms));
+            tell(ledger, &holder, fact)?;
+        }
+    }
+    ledger.change(key::sales_head(), |head| {
+        head.terms_apply_from_ms = from_ms;
+        Ok(())
+    })
+}
 
 pub(crate) fn is_configured(settings: &Settings) -> bool {
     settings.gateway.is_some()

@@ -51,6 +51,7 @@ pub(crate) fn adopt(
         fee_bps: fee_bps(settings, command.scheme()),
         donation_bps: settings.donation_bps,
         mined_at_ms: command.mined_at_ms,
+        is_moved: books.journal.is_marking,
         ..own_row(books, &stray.hash)?
     };
     let total = match command.scheme() {

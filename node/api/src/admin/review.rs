@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use raftpool_ledger::command::{Role, Settings, UserState};
+use raftpool_ledger::sales::{are_terms_worse, highest_charge_bps};
 use raftpool_ledger::settings::{SCHEMES, fee_bps};
 use raftpool_ledger::view::scheme_name;
 
@@ -31,6 +32,7 @@ pub(super) async fn review(
             let mut approvers = view.operators()?;
             approvers.retain(|it| it.role() >= Role::Cashier && it.state() == UserState::Active);
             let mut warnings = fee_warnings(&present, &wanted);
+            warnings.extend(sale_warnings(&present, &wanted));
             if wanted.payout_two_approvals && approvers.len() < 2 {
                 warnings.push(format!(
                     "two approvals are required, but the number of active cashiers and owners is \
@@ -60,21 +62,64 @@ fn fee_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
             format!(
                 "the {} fee rises from {} to {}, which is unusual; check the decimal point",
                 scheme_name(scheme).to_uppercase(),
-                percent(before),
-                percent(after)
+                percent(before.into()),
+                percent(after.into())
             )
         })
     };
     SCHEMES.into_iter().filter_map(warning).collect()
 }
 
-fn percent(bps: u32) -> String {
+fn sale_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
+    let [before, after] = [present, wanted].map(|it| *it.gateway.clone().unwrap_or_default());
+    let mut warnings = Vec::new();
+    if after.providers.is_empty() || after == before {
+        return warnings;
+    }
+    let charge_bps = highest_charge_bps(&after);
+    if charge_bps > u64::from(USUAL_FEE_BPS_MAX) {
+        warnings.push(format!(
+            "the spread and the fee take {} of the smallest sale, which is unusual",
+            percent(charge_bps)
+        ));
+    }
+    if !before.providers.is_empty() && are_terms_worse(&before, &after) {
+        let text = "the terms of sales become worse; miners with a payment destination are \
+            notified, and nothing is sold for 48 hours";
+        warnings.push(text.to_owned());
+    }
+    warnings
+}
+
+fn percent(bps: u64) -> String {
     format!("{}.{:02}%", bps / 100, bps % 100)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn harsh_and_worse_terms_of_sales_are_warned_of() {
+        let usual = raftpool_ledger::testing::sample_gateway();
+        let with = |spread_bps, fee_bps, fee_minor| {
+            let mut terms = Box::new(usual.clone());
+            (terms.spread_bps, terms.fee_bps, terms.fee_minor) = (spread_bps, fee_bps, fee_minor);
+            Settings {
+                gateway: Some(terms),
+                ..Settings::default()
+            }
+        };
+        let (usual, harsh) = (with(200, 100, 25), with(2_000, 2_000, 390));
+        let warnings = sale_warnings(&usual, &harsh);
+        assert!(warnings[0].contains("take 98.40% of the smallest sale"));
+        assert!(warnings[1].contains("nothing is sold for 48 hours"));
+        assert_eq!(sale_warnings(&Settings::default(), &harsh).len(), 1);
+        assert_eq!(sale_warnings(&usual, &with(201, 100, 25)).len(), 1);
+        for before in [&Settings::default(), &harsh, &usual] {
+            assert!(sale_warnings(before, &usual).is_empty());
+        }
+    }
 
     #[test]
     fn only_a_steep_rise_or_a_rise_above_ten_percent_is_implausible() {

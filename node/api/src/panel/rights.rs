@@ -123,8 +123,9 @@ pub(super) async fn judge(
         let detail = format!("this operation requires the {needed} role; your role is {own}");
         return Err(Problem::new(problem::FORBIDDEN, detail));
     }
-    // Stopping payouts does no harm, and may be urgent.
-    if right.is_change && right.path != paths::PAUSE.path() {
+    // Stopping payments does no harm, and may be urgent.
+    let is_pause = right.path == paths::PAUSE.path() || right.path == paths::PAUSE_GATEWAY.path();
+    if right.is_change && !is_pause {
         caller.stepped_up()?;
     }
     let caller = Arc::new(caller);

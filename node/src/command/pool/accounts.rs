@@ -21,7 +21,7 @@ pub(crate) struct MoveArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// Source account: deposits, reserve, fees_pplns, fees_solo, fees_pps, fees_fpps, rounding,
-    /// donations, bonus, or mature for a miner's balance
+    /// donations, bonus, bought, or mature for a miner's balance
     #[arg(long, value_name = "ACCOUNT")]
     from: String,
     /// Destination account: reserve, bonus, fees_pplns, fees_pps, fees_fpps, donations, deposits,

@@ -167,6 +167,7 @@ async fn what_could_lose_the_cluster_stays_on_the_socket() -> anyhow::Result<()>
         "/payouts/reconciliation",
         "/users/create",
         "/users/password",
+        "/users/confirm-payee",
         "/wallet/move",
     ] {
         scene.post("owner", path, json!({}), "forbidden").await?;
@@ -205,6 +206,16 @@ async fn what_a_node_does_without_a_command_takes_the_role_and_a_fresh_proof() -
         .propose(log_in(OWNER_ID, CredentialKind::PanelSession, "fresh"))?;
     lift("fresh", "ok").await?;
     assert_eq!(scene.socket.bans.list(), []);
+    Ok(())
+}
+
+#[tokio::test]
+async fn pausing_a_gateway_needs_no_recent_authentication() -> anyhow::Result<()> {
+    let scene = Scene::begin().await?;
+    scene.pool.clock.advance(STEP_UP_MS + 1);
+    let post = |path, wanted| scene.post("owner", path, json!({"provider": "paypal"}), wanted);
+    post("/gateways/pause", "ok").await?;
+    post("/gateways/resume", "step_up_required").await?;
     Ok(())
 }
 

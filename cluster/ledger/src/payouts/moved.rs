@@ -1,0 +1,200 @@
+//! Funds that one operator has moved while two approvals are required (promise P13).
+//!
+//! What a command from the panel credits to a balance is marked, and stays marked until it is paid.
+//! The same holds for the fee accounts and the bonus pool, whose daily credits inherit the mark. The
+//! reserve needs no mark, because it pays only for work and never more than that is worth.
+//!
+//! Payouts and sales take marked funds first. Without approval, they take at most the approval limit of
+//! them in any 24 hours; unmarked funds do not count.
+
+use raftpool_proto::ledger::payout::End;
+use raftpool_proto::ledger::{EntryKind, Miner, MovedFunds, UnapprovedPayment};
+
+use super::fee_budget::SOURCES;
+use crate::arithmetic::share_of;
+use crate::command::command::Body;
+use crate::command::{Account, Payee, SaleState, Settings};
+use crate::draft::Draft;
+use crate::quota::DAY_MS;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::stop::Stop;
+use crate::{key, sales};
+
+/// Further payments of marked funds need approval while so many count against the limit.
+const UNAPPROVED_MAX: usize = 1_024;
+
+/// Whether two operators must approve what exceeds a limit.
+pub(crate) fn requires_two_approvals(settings: &Settings) -> bool {
+    settings.payout_two_approvals && settings.payout_approval_above_atomic.is_some()
+}
+
+/// Whether a command only returns the funds of a payment that cannot have been sent.
+pub(crate) fn is_cancellation(body: &Body) -> bool {
+    match body {
+        Body::RejectPayout(_) | Body::ReleasePayout(_) => true,
+        Body::ResolveSale(sale) => sale.from() == SaleState::Reserved,
+        _ => false,
+    }
+}
+
+pub(crate) fn mark(miner: &mut Miner, amount_atomic: u64) {
+    miner.moved_atomic = miner.moved_atomic.saturating_add(amount_atomic);
+}
+
+/// Updates the marks of a miner whose accounts a transfer has just changed.
+///
+/// Repaying a debt keeps the mark, which then applies to the earnings that would have repaid it.
+pub(crate) fn track_miner(
+    miner: &mut Miner,
+    (from, to): (Account, Account),
+    amount_atomic: u64,
+    entry: EntryKind,
+    is_marking: bool,
+) {
+    use Account::{Debt, InFlight, Mature, Selling};
+    match (from, to) {
+        (Mature, InFlight | Selling) => {
+            let part_atomic = amount_atomic.min(miner.moved_atomic);
+            miner.moved_atomic -= part_atomic;
+            miner.moved_reserved_atomic = miner.moved_reserved_atomic.saturating_add(part_atomic);
+        }
+        (from, Mature) if is_marking && from != Debt => mark(miner, amount_atomic),
+        // The unused network fee of a confirmed payout has been approved or counted with it.
+        (InFlight | Selling, Mature) if entry != EntryKind::PayoutConfirmed => {
+            let part_atomic = amount_atomic.min(miner.moved_reserved_atomic);
+            miner.moved_reserved_atomic -= part_atomic;
+            mark(miner, part_atomic);
+        }
+        _ => {}
+    }
+    // Of several open payments, those that end last are taken to hold the marked funds.
+    let open_atomic = miner.in_flight_atomic.saturating_add(miner.selling_atomic);
+    miner.moved_reserved_atomic = miner.moved_reserved_atomic.min(open_atomic);
+}
+
+/// Updates the marks of the pool's accounts for a transfer that an operator has caused.
+pub(crate) fn track_pool(
+    ledger: &mut Draft<'_>,
+    (from, to): (Account, Account),
+    amount_atomic: u64,
+) -> Result<(), Stop> {
+    change(ledger, |funds| {
+        if let Some(marked_atomic) = marked_in(funds, from) {
+            *marked_atomic = marked_atomic.saturating_sub(amount_atomic);
+        }
+        if let Some(marked_atomic) = marked_in(funds, to) {
+            *marked_atomic = marked_atomic.saturating_add(amount_atomic);
+        }
+    })
+}
+
+/// Takes the marked part of a credit off a fee account or the bonus pool, and returns it.
+/// `undistributed_atomic` includes this credit. The part is rounded up, so that no mark is left over.
+pub(crate) fn take_share(
+    ledger: &mut Draft<'_>,
+    from: Account,
+    credit_atomic: u64,
+    undistributed_atomic: u64,
+) -> Result<u64, Stop> {
+    change(ledger, |funds| {
+        let Some(marked_atomic) = marked_in(funds, from) else {
+            return 0;
+        };
+        let unmarked = undistributed_atomic.saturating_sub(*marked_atomic).into();
+        let unmarked_atomic = share_of(credit_atomic, unmarked, undistributed_atomic.into());
+        let part_atomic = credit_atomic.saturating_sub(unmarked_atomic);
+        *marked_atomic = marked_atomic.saturating_sub(part_atomic);
+        part_atomic
+    })
+}
+
+/// Counts the marked funds of a new payment that needs no approval against the limit.
+pub(super) fn count(ledger: &mut Draft<'_>, payment: UnapprovedPayment) -> Result<(), Stop> {
+    if payment.moved_atomic == 0 {
+        return Ok(());
+    }
+    let mut unapproved = ledger.view().unapproved_payments(ledger.time_ms)?;
+    unapproved.push(payment);
+    change(ledger, |funds| funds.unapproved = unapproved)
+}
+
+fn marked_in(funds: &mut MovedFunds, account: Account) -> Option<&mut u64> {
+    match account {
+        Account::Bonus => Some(&mut funds.bonus_atomic),
+        _ if SOURCES.contains(&account) => Some(&mut funds.fees_atomic),
+        _ => None,
+    }
+}
+
+/// Writes only a change, so that a ledger without marks has no record.
+fn change<T>(ledger: &mut Draft<'_>, edit: impl FnOnce(&mut MovedFunds) -> T) -> Result<T, Stop> {
+    let before = ledger.get_or_default(&key::moved_funds())?;
+    let mut funds = before.clone();
+    let result = edit(&mut funds);
+    if funds != before {
+        ledger.put(key::moved_funds(), &funds);
+    }
+    Ok(result)
+}
+
+impl LedgerView<'_> {
+    /// How much of a payment from this balance would be marked funds.
+    pub(crate) fn moved_part(&self, miner: &str, amount_atomic: u64) -> ViewResult<u64> {
+        let record = self.load(key::miner(miner))?.unwrap_or_default();
+        Ok(amount_atomic.min(record.moved_atomic))
+    }
+
+    /// The same for all payees of a payout.
+    pub(super) fn moved_part_of_payees(&self, payees: &[Payee]) -> ViewResult<u64> {
+        payees.iter().try_fold(0_u64, |sum, payee| {
+            Ok(sum.saturating_add(self.moved_part(&payee.address, payee.debit_atomic)?))
+        })
+    }
+
+    /// Whether a payment of so much of marked funds needs approval.
+    pub(super) fn exceeds_moved_limit(
+        &self,
+        settings: &Settings,
+        moved_atomic: u64,
+        now_ms: u64,
+    ) -> ViewResult<bool> {
+        if moved_atomic == 0 || !requires_two_approvals(settings) {
+            return Ok(false);
+        }
+        let unapproved = self.unapproved_payments(now_ms)?;
+        let amounts = unapproved.iter().map(|payment| payment.moved_atomic);
+        let total_atomic = amounts.fold(moved_atomic, u64::saturating_add);
+        Ok(unapproved.len() >= UNAPPROVED_MAX
+            || total_atomic > settings.payout_approval_above_atomic())
+    }
+
+    fn unapproved_payments(&self, now_ms: u64) -> ViewResult<Vec<UnapprovedPayment>> {
+        let funds = self.load(key::moved_funds())?.unwrap_or_default();
+        let mut counted = Vec::new();
+        for payment in funds.unapproved {
+            if now_ms < self.counts_until_ms(&payment)? {
+                counted.push(payment);
+            }
+        }
+        Ok(counted)
+    }
+
+    /// A payment counts for a day from its end, because an operator can delay it after its reservation.
+    fn counts_until_ms(&self, payment: &UnapprovedPayment) -> ViewResult<u64> {
+        let ended_at_ms = match payment.sale_id {
+            0 => self
+                .load(key::payout(payment.payout_id))?
+                .and_then(|payout| match payout.end {
+                    None => Some(u64::MAX),
+                    Some(End::Released(_)) => None,
+                    Some(End::Confirmed(end)) => Some(end.confirmed_at_ms),
+                    Some(End::Abandoned(end)) => Some(end.abandoned_at_ms),
+                }),
+            id => self.sale(id)?.and_then(|sale| match sales::is_open(&sale) {
+                true => Some(u64::MAX),
+                false => (sale.attempts > 0 || sale.is_restored).then_some(sale.changed_at_ms),
+            }),
+        };
+        Ok(ended_at_ms.map_or(0, |time_ms| time_ms.saturating_add(DAY_MS)))
+    }
+}
