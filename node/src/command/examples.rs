@@ -155,6 +155,10 @@ pub(super) const POOL_MOVE: &str = r#"Examples:
   raftpool pool move raftpool.toml --from reserve --to fees_pps \
     --amount 50XEL --reason "reserve surplus"
 
+  # Withdraw 150 XEL that the pool has bought through a payment gateway
+  raftpool pool move raftpool.toml --from bought --to mature \
+    --miner xel:MINER_ADDRESS --amount 150XEL --reason "sell on an exchange"
+
   # In a pool with several coins, name the coin
   raftpool pool move raftpool.toml --coin monero --from deposits --to reserve \
     --amount 5XMR --reason "initial reserve""#;

@@ -107,6 +107,18 @@ pub enum UserRejection {
          the public site"
     )]
     OperatorFactorNeeded,
+    /// The operator's first second factor was added less than the delay ago.
+    #[error(
+        "an operator's first 2FA method counts only after 48 hours, or once the role is confirmed \
+         with `raftpool account role`"
+    )]
+    OperatorFactorPending,
+    /// The role was given in the panel while two approvals were required.
+    #[error(
+        "an operator cannot be one of two approvers until the role is confirmed with `raftpool \
+         account role`"
+    )]
+    ApproverNotConfirmed,
     /// The first of two approvals is by the same operator.
     #[error(
         "you have already approved this payout: the second approval must come from another operator"

@@ -285,6 +285,8 @@ pub(crate) fn refusal(rejection: &Rejection) -> Problem {
             | Why::RoleNeeded(_)
             | Why::OperatorAccount
             | Why::OperatorFactorNeeded
+            | Why::OperatorFactorPending
+            | Why::ApproverNotConfirmed
             | Why::ApprovalsWeakened
             | Why::SocketOnly => problem::FORBIDDEN,
             _ => problem::REFUSED,
