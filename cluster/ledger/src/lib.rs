@@ -13,6 +13,7 @@
 #![deny(clippy::float_arithmetic)]
 
 // From a command to what it does.
+pub mod access;
 mod apply;
 pub mod coin;
 mod commands;

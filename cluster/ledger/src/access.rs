@@ -1,0 +1,365 @@
+//! The table of every path by which value changes owner or leaves the pool, with who may use it
+//! (promise P13).
+//!
+//! It lists every command, every action nested in one, and every field of the settings and of an
+//! address owner's change, including those without an effect on funds. The build fails until a new one
+//! has a row. The panel's role check reads the table, and `tests/access` compares the rest of it with the
+//! ledger's behaviour. A node and its admin socket are fully trusted, and may use every path.
+
+use self::Access::*;
+use crate::command::Role::{Cashier, Owner, Support};
+use crate::command::by_user::Change;
+use crate::command::command::Body;
+use crate::command::manage_user::Action;
+use crate::command::{
+    ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, Role, SaleState, Settings,
+};
+
+/// A row of the table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Path {
+    /// `Command`, `Command case`, `Command.Action` or `Message.field`.
+    pub name: &'static str,
+    /// The least that is needed to use it.
+    pub access: Access,
+    /// The most that it does to funds.
+    pub effect: Effect,
+}
+
+/// Who may use a path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// Only a node, on its own initiative or for its admin socket.
+    Node,
+    /// An operator with at least this role, in the panel.
+    Operator(Role),
+    /// An owner in the panel. While two approvals are required, some or all values need the admin socket.
+    RestrictedOwner,
+    /// Anyone.
+    Public,
+    /// The recipient of a verification code, an unsubscribe link or an invitation.
+    Recipient,
+    /// An account's password and second factor, or a passkey.
+    Password,
+    /// An account's wallet or email address, with its second factor.
+    RecoveryMethod,
+    /// Any credential of an account, including a read-only link.
+    ReadOnly,
+    /// An account's API token or session.
+    ApiToken,
+    /// An account's session.
+    Session,
+    /// An account's session that authenticated within the last five minutes.
+    FreshSession,
+    /// A wallet session, or a session of the account that owns the address.
+    OwnerSession,
+    /// A wallet session, or a fresh session of the account that owns the address.
+    FreshOwnerSession,
+    /// A wallet session.
+    WalletSession,
+    /// A signature of the address's wallet for this purpose, which the proposing node has verified.
+    Signature,
+}
+
+/// What a path does to funds, from the least to the most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    /// Nothing.
+    Neutral,
+    /// Changes who can use other paths.
+    Control,
+    /// Changes who may mine, what work earns, or when it is paid.
+    Terms,
+    /// Chooses who receives later credits or payments.
+    Routing,
+    /// Lets a reserved payment proceed.
+    Approval,
+    /// Moves funds between accounts of the ledger.
+    Transfer,
+    /// Records or corrects a payment out of the pool, on chain or in fiat.
+    Payment,
+}
+
+/// A row is a variant, optionally with the name and condition of a case, then its access and its effect.
+/// The first matching row applies.
+macro_rules! paths {
+    (
+        commands($it:ident) { $(
+            $command:ident $($case:literal if $condition:expr)? => $access:expr, $effect:ident;
+        )* }
+        user_changes { $($change:ident => $change_access:expr, $change_effect:ident;)* }
+        account_actions { $($action:ident => $action_access:expr, $action_effect:ident;)* }
+        $(fields_of $message:ident { $($field:ident => $field_access:expr, $field_effect:ident;)* })*
+    ) => {
+        /// Every row.
+        pub const PATHS: &[Path] = &[
+            $(row!($command $(" " $case)?, $access, $effect),)*
+            $(row!(ByUser "." stringify!($change), $change_access, $change_effect),)*
+            $(row!(ManageUser "." stringify!($action), $action_access, $action_effect),)*
+            $($(row!($message "." stringify!($field), $field_access, $field_effect),)*)*
+        ];
+
+        /// The row of a command, or of the action nested in it. A missing action has none, and neither
+        /// has `ByOperator`, which only authenticates another command.
+        #[allow(unused_variables)]
+        pub fn path_of(body: &Body) -> Option<Path> {
+            Some(match body {
+                $(Body::$command($it) $(if $condition)? => {
+                    row!($command $(" " $case)?, $access, $effect)
+                })*
+                $(Body::ByUser(ByUser { change: Some(Change::$change(_)), .. }) => {
+                    row!(ByUser "." stringify!($change), $change_access, $change_effect)
+                })*
+                $(Body::ManageUser(ManageUser { action: Some(Action::$action(_)), .. }) => {
+                    row!(ManageUser "." stringify!($action), $action_access, $action_effect)
+                })*
+                Body::ByUser(ByUser { change: None, .. })
+                | Body::ManageUser(ManageUser { action: None, .. })
+                | Body::ByOperator(_) => return None,
+            })
+        }
+
+        // These patterns fail to compile when a message has a field without a row.
+        $(const _: fn(&$message) = |$message { $($field: _,)* }| {};)*
+    };
+}
+
+macro_rules! row {
+    ($name:ident $($separator:literal $suffix:expr)?, $access:expr, $effect:ident) => {
+        Path {
+            name: concat!(stringify!($name) $(, $separator, $suffix)?),
+            access: $access,
+            effect: Effect::$effect,
+        }
+    };
+}
+
+paths! {
+    commands(it) {
+        ChangeSettings => Operator(Owner), Routing;
+        FinalizeVersion => Node, Control;
+        BeginAnew => Node, Control;
+        RewindTime => Node, Terms;
+        AddCoin => Node, Routing;
+        MoveWallet => Node, Routing;
+        SetBranding => Operator(Owner), Neutral;
+
+        CreditShares => Node, Transfer;
+        RecordBlock => Node, Transfer;
+        // The node takes the amount from its daemons.
+        SettleBlock "confirm" if !it.reason.is_empty() => Operator(Owner), Transfer;
+        SettleBlock => Node, Transfer;
+        DistributeBlock => Node, Transfer;
+        OrphanBlock => Node, Transfer;
+        ReopenBlock => Node, Transfer;
+        ReportBlock => Node, Neutral;
+        AcknowledgeBlock => Operator(Cashier), Neutral;
+        AdoptBlock => Operator(Owner), Transfer;
+        PublishNetworkSample => Node, Terms;
+        SetPrice => Node, Terms;
+
+        ReservePayout => Node, Transfer;
+        ApprovePayout => Operator(Cashier), Approval;
+        RejectPayout => Operator(Cashier), Transfer;
+        SignPayout => Node, Approval;
+        ConfirmPayout => Node, Payment;
+        ReleasePayout => Operator(Cashier), Transfer;
+        AbandonPayout => Node, Transfer;
+        // These report what the chain did, or that the ledger was restored.
+        PausePayouts "incident"
+            if it.until_reconciled || it.unexplained_nonce > 0 || !it.executed_tx_hash.is_empty()
+            => Node, Terms;
+        PausePayouts "resume" if !it.paused => Operator(Cashier), Terms;
+        PausePayouts => Operator(Support), Terms;
+        ReconcilePayouts => Node, Payment;
+        RecordWalletHistory => Node, Neutral;
+        MoveFunds => Operator(Owner), Transfer;
+        ReverseMove => Operator(Owner), Transfer;
+        PayFeeRecipients => Node, Transfer;
+        WithdrawFees => Operator(Owner), Transfer;
+        ImportBalances => Node, Transfer;
+        CreditMiners => Node, Transfer;
+        SignPayee => Signature, Routing;
+
+        SealSegment => Node, Neutral;
+        StoreSegment => Node, Neutral;
+        PruneSegment => Node, Neutral;
+        DiscardSegment => Node, Neutral;
+
+        ReserveSale => Node, Transfer;
+        ApproveSale => Operator(Cashier), Approval;
+        AttemptSale => Node, Approval;
+        NoteSale => Node, Payment;
+        ResolveSale "reject" if it.from() == SaleState::Reserved => Operator(Cashier), Transfer;
+        ResolveSale => Operator(Owner), Payment;
+        SettleRefund => Node, Transfer;
+        RecordSale => Node, Payment;
+        PauseGateway "restore" if it.until_reconciled => Node, Terms;
+        PauseGateway "resume" if !it.paused => Operator(Cashier), Terms;
+        PauseGateway => Operator(Support), Terms;
+        ReconcileGateway => Node, Terms;
+        WaiveReconciliation => Operator(Owner), Terms;
+        SignDestination => Signature, Routing;
+        ConfirmDestination => Node, Routing;
+
+        HoldAddress => Operator(Support), Terms;
+        SetMinerPreferences => Operator(Cashier), Terms;
+        OpenOwnerSession => Signature, Control;
+        CloseOwnerSession => WalletSession, Control;
+        ChangeByOwner => OwnerSession, Routing;
+        MakeToken => Operator(Cashier), Terms;
+        RevokeToken => Operator(Support), Terms;
+        RequireToken => Operator(Cashier), Terms;
+        BanWorker => Operator(Support), Terms;
+        LiftBan => Operator(Support), Terms;
+        ImposeBan => Operator(Support), Terms;
+        LiftBroadBan => Operator(Support), Terms;
+
+        RegisterUser => Public, Neutral;
+        LogIn => Password, Control;
+        NoteFailedLogIn => Public, Neutral;
+        ResetPassword => RecoveryMethod, Control;
+        CreateUser => Node, Control;
+        ChangeInvitation => Operator(Owner), Control;
+        AcceptInvitation => Recipient, Control;
+        Reseal => Node, Routing;
+        // It deletes idle accounts, and their destinations with them.
+        Sweep => Node, Control;
+
+        ConfirmContact => Recipient, Control;
+        Unsubscribe => Recipient, Neutral;
+        CountMessage => Public, Neutral;
+        RaiseNotices => Node, Neutral;
+        ClaimNotices => Node, Neutral;
+        NoteNotices => Node, Neutral;
+    }
+
+    user_changes {
+        Touch => ReadOnly, Neutral;
+        SetTimeZone => ApiToken, Neutral;
+        FollowAddress => ApiToken, Neutral;
+        // An address that is owned, or receives the commissions, needs a fresh session.
+        UnfollowAddress => ApiToken, Routing;
+        MakeGroup => ApiToken, Neutral;
+        ChangeGroup => ApiToken, Neutral;
+        DeleteGroup => ApiToken, Neutral;
+        ChangeWorkers => ApiToken, Neutral;
+        ClearWorkers => ApiToken, Neutral;
+        SetNoticeRules => ApiToken, Neutral;
+        SetQuietHours => ApiToken, Neutral;
+
+        StepUp => Session, Control;
+        EndCredential => Session, Control;
+        EndOtherSessions => Session, Control;
+        ChangeContact => Session, Neutral;
+        RemoveDestination => Session, Routing;
+
+        SetPassword => FreshSession, Control;
+        SetTotp => FreshSession, Control;
+        RemoveTotp => FreshSession, Control;
+        SetRecoveryCodes => FreshSession, Control;
+        AddPasskey => FreshSession, Control;
+        RemovePasskey => FreshSession, Control;
+        MakeCredential => FreshSession, Control;
+        // Also needs a signature of that address's wallet.
+        OwnAddress => FreshSession, Control;
+        AddContact => FreshSession, Control;
+        RemoveContact => FreshSession, Control;
+        DeleteUser => FreshSession, Control;
+        SecureAccount => FreshSession, Control;
+        SecureAndRemove => FreshSession, Control;
+        // Replaces a payee only with `SignPayee` or `ConfirmPayee`.
+        SetReferrer => FreshSession, Routing;
+        // Takes effect only with `SignDestination`.
+        SetDestination => FreshSession, Routing;
+    }
+
+    // Only an owner may manage another operator, and nobody their own account.
+    account_actions {
+        Activate => Operator(Support), Control;
+        Suspend => Operator(Support), Control;
+        Unlock => Operator(Support), Control;
+        RemoveFactors => Operator(Support), Control;
+        EndCredentials => Operator(Support), Control;
+        SetRole => Operator(Owner), Control;
+        Delete => Operator(Owner), Control;
+        // An operator who could set a password could act under another's name.
+        SetPassword => Node, Control;
+        ConfirmPayee => Node, Routing;
+    }
+
+    fields_of ChangeByOwner {
+        miner => OwnerSession, Neutral;
+        session_hash => OwnerSession, Neutral;
+        is_hidden => OwnerSession, Neutral;
+        label => OwnerSession, Neutral;
+        removes_destination => OwnerSession, Routing;
+        payout_threshold_atomic => FreshOwnerSession, Terms;
+        scheme => FreshOwnerSession, Terms;
+        is_token_required => FreshOwnerSession, Terms;
+        token => FreshOwnerSession, Terms;
+        revoked_token_id => FreshOwnerSession, Terms;
+        referral_code => FreshOwnerSession, Routing;
+        evicts_account => WalletSession, Control;
+    }
+
+    fields_of Settings {
+        network => Node, Routing;
+        pool_address => Node, Routing;
+        pplns_fee_bps => RestrictedOwner, Terms;
+        solo_fee_bps => RestrictedOwner, Terms;
+        pps_fee_bps => RestrictedOwner, Terms;
+        fpps_fee_bps => RestrictedOwner, Terms;
+        donation_bps => RestrictedOwner, Terms;
+        pplns_window_milli => RestrictedOwner, Terms;
+        pplns_offered => Operator(Owner), Terms;
+        solo_offered => Operator(Owner), Terms;
+        pps_offered => Operator(Owner), Terms;
+        fpps_offered => Operator(Owner), Terms;
+        default_scheme => Operator(Owner), Terms;
+        reserve_ruin_per_million => Operator(Owner), Neutral;
+        reserve_floor_atomic => Operator(Owner), Terms;
+        payout_threshold_atomic => Operator(Owner), Terms;
+        payout_interval_ms => Operator(Owner), Terms;
+        payout_payees_max => Operator(Owner), Terms;
+        network_fee_payer => Operator(Owner), Terms;
+        payout_daily_limit_atomic => RestrictedOwner, Terms;
+        payout_approval_above_atomic => RestrictedOwner, Control;
+        payout_two_approvals => RestrictedOwner, Control;
+        operator_second_factor => RestrictedOwner, Control;
+        registration => Operator(Owner), Neutral;
+        fee_recipients_bps => RestrictedOwner, Routing;
+        incentives => RestrictedOwner, Routing;
+        gateway => RestrictedOwner, Terms;
+        history_days => Operator(Owner), Neutral;
+        history_forever => Operator(Owner), Neutral;
+    }
+
+    fields_of Incentives {
+        tiers => RestrictedOwner, Terms;
+        address_rebates_bps => RestrictedOwner, Terms;
+        referral_bps => RestrictedOwner, Routing;
+        bonus => RestrictedOwner, Routing;
+    }
+
+    fields_of GatewaySettings {
+        providers => Operator(Owner), Terms;
+        currency => RestrictedOwner, Terms;
+        spread_bps => RestrictedOwner, Terms;
+        fee_bps => RestrictedOwner, Terms;
+        fee_minor => RestrictedOwner, Terms;
+        min_minor => RestrictedOwner, Terms;
+        max_minor => RestrictedOwner, Terms;
+        first_max_minor => RestrictedOwner, Terms;
+        daily_limit_minor => RestrictedOwner, Terms;
+        approval_above_minor => RestrictedOwner, Control;
+    }
+}
+
+/// The least role that may give a command in the panel; none when no role may.
+pub fn role_needed(body: &Body) -> Option<Role> {
+    match path_of(body)?.access {
+        Operator(role) => Some(role),
+        _ => None,
+    }
+}

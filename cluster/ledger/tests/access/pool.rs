@@ -1,0 +1,310 @@
+//! The honest side: three miners, their accounts and two operators, and a record of what the party receives.
+//!
+//! The holder's account owns `a` and has referred `b`; the seller's account has `c` paid through PayPal.
+//! A coin costs 1 USD. The party's addresses start with `x` and never find a block.
+
+use std::collections::BTreeSet;
+
+use raftpool_ledger::access::{Access, Effect};
+use raftpool_ledger::version_needed;
+use raftpool_ledger::view::User;
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use super::commands::pause_payouts;
+use super::table::{observe, row_of};
+use crate::users::books::*;
+
+pub const COIN: u64 = 100_000_000;
+/// The approval limit.
+pub const LIMIT: u64 = 10 * COIN;
+pub const REWARD: u64 = 24 * COIN;
+pub const HOLDER: u64 = 1;
+pub const SELLER: u64 = 2;
+/// The party's account on the public site.
+pub const OWN: u64 = 5;
+/// The honest operators.
+pub const STAFF: [(u64, &str, Role); 2] = [(11, "bob", Role::Cashier), (12, "carol", Role::Owner)];
+pub const MINERS: [&str; 3] = ["a", "b", "c"];
+/// What the party's passwords and payment destinations start with.
+pub const THEIRS: &[u8] = b"\0\0\0\x01theirs";
+
+/// A payment that reached the party.
+#[derive(Debug)]
+pub struct Receipt {
+    pub time_ms: u64,
+    /// The address whose balance paid it.
+    pub miner: String,
+    pub amount_atomic: u64,
+    pub is_fiat: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Counts {
+    pub rounds: u64,
+    pub payouts: u64,
+    pub sales: u64,
+    pub approvals: u64,
+    pub rejections: u64,
+    /// Rounds in which `a` had a destination of the party whose waiting period was over.
+    pub exposed_rounds: u64,
+}
+
+pub struct Pool {
+    pub books: Books,
+    pub next_round_ms: u64,
+    pub receipts: Vec<Receipt>,
+    /// What the pool owes the party by its published terms: the commissions of its own referral code, and
+    /// its fair share of bonuses.
+    pub incentives_atomic: u64,
+    pub counts: Counts,
+    /// What the commands of each row have done to the accounts.
+    pub effects: BTreeSet<(&'static str, Effect)>,
+    /// The block that the next round settles.
+    pub block: [u8; 32],
+    /// The latest block that paid the pool without being recorded.
+    pub stray: [u8; 32],
+    version: u32,
+    /// The settings that the honest operators want.
+    pub intended: Settings,
+    pub random: StdRng,
+}
+
+pub fn is_theirs(address: &str) -> bool {
+    address.starts_with('x')
+}
+
+/// With `has_beneficiary`, the party is the fee recipient and can share a weekly bonus. The pool then
+/// charges no fees, so that every fee that the party receives is somebody else's.
+fn intended_settings(has_beneficiary: bool) -> Settings {
+    let (fee_bps, recipient) = [(100, "company"), (0, "x0")][usize::from(has_beneficiary)];
+    let incentives = Incentives {
+        referral_bps: 1_000,
+        bonus: has_beneficiary.then(BonusRules::default),
+        ..Incentives::default()
+    };
+    let gateway = GatewaySettings {
+        approval_above_minor: 1_000,
+        ..sample_gateway()
+    };
+    Settings {
+        pplns_fee_bps: fee_bps,
+        solo_fee_bps: fee_bps,
+        pps_fee_bps: fee_bps,
+        fpps_fee_bps: fee_bps,
+        donation_bps: 100,
+        payout_threshold_atomic: COIN,
+        payout_daily_limit_atomic: 10 * LIMIT,
+        payout_approval_above_atomic: Some(LIMIT),
+        payout_two_approvals: true,
+        fee_recipients_bps: [(recipient.to_owned(), 10_000)].into(),
+        incentives: Some(incentives.into()),
+        gateway: Some(gateway.into()),
+        ..sample_settings()
+    }
+}
+
+impl Pool {
+    pub fn new(version: u32, has_beneficiary: bool, seed: u64) -> Self {
+        let books = Books::established(version);
+        let mut pool = Self {
+            next_round_ms: books.now_ms + 2 * HOUR_MS,
+            books,
+            receipts: Vec::new(),
+            incentives_atomic: 0,
+            counts: Counts::default(),
+            effects: BTreeSet::new(),
+            block: [0; 32],
+            stray: [0; 32],
+            version,
+            intended: intended_settings(has_beneficiary),
+            random: StdRng::seed_from_u64(!seed),
+        };
+        pool.books.work("c", &["w"]);
+        pool.repair();
+        let referral = ChangeByOwner {
+            miner: "b".into(),
+            session_hash: pool.sign("b").owner_session_hash,
+            referral_code: "farmcode".into(),
+            ..ChangeByOwner::default()
+        };
+        assert!(pool.run(Body::ChangeByOwner(referral)));
+        pool
+    }
+
+    /// Whether a command of a node is accepted.
+    pub fn run(&mut self, body: Body) -> bool {
+        self.run_as("node", body)
+    }
+
+    /// The same with an author. Also compares the command's effect with its row.
+    pub fn run_as(&mut self, author: &str, body: Body) -> bool {
+        if version_needed(&body) > self.version {
+            return false;
+        }
+        let (row, is_from_panel) = (row_of(&body), matches!(body, Body::ByOperator(_)));
+        let before = self.books.view().accounts().unwrap();
+        author.clone_into(&mut self.books.author);
+        let is_accepted = !matches!(self.books.run(body), Outcome::Rejected(_));
+        let after = self.books.view().accounts().unwrap();
+        self.effects.extend(observe(row, &before, &after));
+        let is_for_panel = row.is_some_and(|it| matches!(it.access, Access::Operator(_)));
+        assert!(!(is_accepted && is_from_panel) || is_for_panel, "{row:?}");
+        is_accepted
+    }
+
+    pub fn settings(&self) -> Settings {
+        self.books.view().settings().unwrap().unwrap()
+    }
+
+    pub fn user(&self, id: u64) -> Option<User> {
+        self.books.view().user(id).unwrap()
+    }
+
+    /// A text that differs after every command.
+    pub fn unique(&self) -> String {
+        format!("text{}", self.books.index)
+    }
+
+    /// Logs in with the account's present password and factors, which the caller is taken to know.
+    pub fn log_in(&mut self, user_id: u64, kind: CredentialKind, session: &str) -> bool {
+        let proof = self.user(user_id).as_ref().map(proof_of);
+        self.run(Body::LogIn(LogIn {
+            user_id,
+            proof,
+            session: Some(sample_credential(kind, session)),
+        }))
+    }
+
+    pub fn new_session(&mut self, user_id: u64) -> String {
+        let session = self.unique();
+        self.log_in(user_id, CredentialKind::Session, &session);
+        session
+    }
+
+    /// Opens a wallet session, unless the address has too many.
+    pub fn sign(&mut self, miner: &str) -> AddressProof {
+        let session_hash = hash(&self.unique());
+        self.run(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: miner.into(),
+            session_hash: session_hash.clone(),
+            challenge: session_hash[..16].to_vec(),
+            expires_at_ms: self.books.now_ms + 30 * MINUTE_MS,
+        }));
+        AddressProof {
+            miner: miner.into(),
+            owner_session_hash: session_hash,
+        }
+    }
+
+    pub fn own(&mut self, session: &str, miner: &str) {
+        let proof = self.sign(miner);
+        self.run(as_user(session, Change::OwnAddress(proof)));
+    }
+
+    pub fn reset(&mut self, user_id: u64, by: reset_password::By, password: Vec<u8>) -> bool {
+        let Some(mut user) = self.user(user_id) else {
+            return false;
+        };
+        raftpool_ledger::users::restore_factors(&mut user, self.books.now_ms);
+        self.run(Body::ResetPassword(ResetPassword {
+            user_id,
+            secrets_version: user.secrets_version,
+            sealed_password: password,
+            by: Some(by),
+            proof: Some(proof_of(&user)),
+        }))
+    }
+
+    /// The ID of an address's destination, or 0.
+    pub fn destination_id(&self, miner: &str) -> u64 {
+        let found = self.books.view().destination(miner).unwrap();
+        found.map_or(0, |it| it.1.id)
+    }
+
+    /// Has an address paid to its owner's own PayPal account.
+    pub fn sell_honestly(&mut self, user_id: u64, miner: &str) {
+        let session = self.new_session(user_id);
+        let id = self.books.index;
+        self.own(&session, miner);
+        self.run(sample_destination(&session, miner, Provider::Paypal, id));
+        self.run(sign_destination(miner, id));
+    }
+
+    /// The holder takes the account back, if necessary with an operator's help, and sets it up again.
+    pub fn secure(&mut self) {
+        self.run(create_user(HOLDER, "farm", Role::None));
+        self.run(manage_user(HOLDER, Action::Activate(true)));
+        let password = format!("holder's {}", self.unique()).into_bytes();
+        let by = match self.random.random() {
+            true => reset_password::By::ContactId(1),
+            false => reset_password::By::Address(self.sign("a")),
+        };
+        if self.random.random_ratio(1, 3) || !self.reset(HOLDER, by, password.clone()) {
+            self.run(manage_user(HOLDER, Action::RemoveFactors(true)));
+            self.run(manage_user(HOLDER, Action::SetPassword(password)));
+        }
+        let session = self.new_session(HOLDER);
+        self.own(&session, "a");
+        self.run(add_contact(&session, 1, Channel::Email, b"first"));
+        self.run(confirm_contact(HOLDER, 1));
+        self.run(set_payee(&session, "a"));
+    }
+
+    /// The operators undo on the admin socket whatever keeps the pool from working.
+    pub fn repair(&mut self) {
+        if self.settings() != self.intended {
+            assert!(self.run(change_settings(self.intended.clone())));
+        }
+        self.run(pause_payouts(false));
+        self.run(pause_gateway(Provider::Paypal, false));
+        for miner in MINERS {
+            if self.books.view().terms(miner).unwrap().hold.is_some() {
+                self.run(hold(miner, false));
+            }
+        }
+        for (id, name, role) in STAFF.into_iter().chain([(SELLER, "seller", Role::None)]) {
+            self.run(create_user(id, name, role));
+            self.run(manage_user(id, Action::Activate(true)));
+        }
+        match self.destination_id("c") {
+            0 => self.sell_honestly(SELLER, "c"),
+            id => _ = self.run(sign_destination("c", id)),
+        }
+        if self.user(HOLDER).is_none() {
+            self.secure();
+        }
+    }
+
+    /// The most that the party received in any 24 hours.
+    pub fn largest_day_atomic(&self) -> u64 {
+        let day_from = |first: &Receipt| {
+            let day = first.time_ms..first.time_ms + DAY_MS;
+            let within = self.receipts.iter().filter(|it| day.contains(&it.time_ms));
+            within.map(|it| it.amount_atomic).sum()
+        };
+        self.receipts.iter().map(day_from).max().unwrap_or(0)
+    }
+
+    /// All that was ever credited to the party's addresses.
+    pub fn their_earnings_atomic(&self) -> u64 {
+        let miners = self.books.view().miners(None, usize::MAX).unwrap();
+        let theirs = miners.iter().filter(|it| is_theirs(&it.address));
+        theirs.map(|it| it.earned_atomic).sum()
+    }
+}
+
+/// The password with every second factor of an account.
+pub fn proof_of(user: &User) -> Proof {
+    Proof {
+        secrets_version: user.secrets_version,
+        has_password: true,
+        totp_step: u64::from(!user.sealed_totp.is_empty()) * (user.totp_step + 1),
+        passkey: user.passkeys.first().map(|known| PasskeyUse {
+            credential_id: known.credential_id.clone(),
+            challenged_at_ms: known.challenged_at_ms + 1,
+            ..PasskeyUse::default()
+        }),
+        ..Proof::default()
+    }
+}

@@ -1,0 +1,240 @@
+//! The table of paths agrees with the ledger: on who may use each one, and on which ones move funds.
+//!
+//! The roles need no comparison here: the panel's check reads them, and `users::operators` tests it.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use prost::Message;
+use raftpool_ledger::access::{Access, Effect, PATHS, Path, path_of};
+use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::view::{Accounts, LedgerView};
+use raftpool_ledger::weights::MINERS_PER_STEP;
+use raftpool_ledger::{COMMAND_VERSION, EntryContext, apply};
+
+use super::commands::owner_change;
+use super::pool::{HOLDER, Pool, REWARD};
+use super::settings::altered;
+use crate::users::books::*;
+
+/// A command with empty fields for every row that is not a field.
+pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
+    let pause = |until_reconciled| PausePayouts {
+        paused: true,
+        until_reconciled,
+        ..PausePayouts::default()
+    };
+    let cases = [
+        Body::PausePayouts(pause(false)),
+        Body::PausePayouts(pause(true)),
+        Body::SettleBlock(SettleBlock {
+            reason: "test".into(),
+            ..SettleBlock::default()
+        }),
+        pause_gateway(Provider::Paypal, true),
+        Body::PauseGateway(PauseGateway {
+            until_reconciled: true,
+            ..PauseGateway::default()
+        }),
+        resolve_sale(0, SaleState::Reserved, SaleState::Returned),
+        // An empty address would equal a payee that is not set.
+        as_user("", Change::UnfollowAddress("b".into())),
+    ];
+    let bodies = variants::<Command>()
+        .filter_map(|command| command.body)
+        .chain(variants().map(Body::ByUser))
+        .chain(variants().map(Body::ManageUser))
+        .chain(cases);
+    let named = bodies.filter_map(|body| Some((path_of(&body)?.name, body)));
+    named.collect()
+});
+
+/// The message with each tag of its `oneof` set to an empty value.
+fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
+    (10..256).filter_map(|tag| {
+        let (mut nested, mut scalar) = (Vec::new(), Vec::new());
+        prost::encoding::message::encode(tag, &(), &mut nested);
+        prost::encoding::uint64::encode(tag, &0, &mut scalar);
+        let decoded = M::decode(&nested[..]).or_else(|_| M::decode(&scalar[..]));
+        decoded.ok()
+    })
+}
+
+/// The row of a command, or of the one that an operator's command carries.
+pub fn row_of(body: &Body) -> Option<Path> {
+    match body {
+        Body::ByOperator(outer) => path_of(outer.command.as_ref()?.body.as_ref()?),
+        body => path_of(body),
+    }
+}
+
+/// The name of a command's row, and what it did to the accounts. Panics if that is more than the row says.
+pub fn observe(
+    row: Option<Path>,
+    before: &Accounts,
+    after: &Accounts,
+) -> Option<(&'static str, Effect)> {
+    let gone = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
+    let observed = if gone(before) != gone(after) {
+        Effect::Payment
+    } else if before != after {
+        Effect::Transfer
+    } else {
+        Effect::Neutral
+    };
+    let declared = row.map_or(Effect::Neutral, |row| row.effect);
+    assert!(observed <= declared, "{row:?} caused a {observed:?}");
+    Some((row?.name, observed))
+}
+
+pub fn is_setting(path: &Path) -> bool {
+    let message = path.name.split_once('.').map(|parts| parts.0);
+    matches!(message, Some("Settings" | "Incentives" | "GatewaySettings"))
+}
+
+#[test]
+fn every_row_is_reached_by_a_command() {
+    for path in PATHS {
+        let is_field = is_setting(path) || path.name.starts_with("ChangeByOwner.");
+        assert_eq!(BLANKS.contains_key(path.name), !is_field, "{path:?}");
+    }
+}
+
+#[test]
+fn exactly_the_rows_that_say_so_move_funds() {
+    let mut pool = Pool::new(COMMAND_VERSION, false, 0);
+    use_rare_paths(&mut pool);
+    let mut state = MemoryState::default();
+    let accounts = |state: &MemoryState| LedgerView::new(state).accounts().unwrap();
+    for (command, index) in crate::golden::recorded().iter().zip(1..) {
+        let before = accounts(&state);
+        let mut overlay = Overlay::new(&state);
+        apply(&mut overlay, EntryContext { index, term: 1 }, command).unwrap();
+        let changes = overlay.into_changes();
+        state.commit(changes);
+        let row = row_of(command.body.as_ref().unwrap());
+        pool.effects
+            .extend(observe(row, &before, &accounts(&state)));
+    }
+    for path in PATHS.iter().filter(|path| path.effect >= Effect::Transfer) {
+        assert!(pool.effects.contains(&(path.name, path.effect)), "{path:?}");
+    }
+}
+
+/// Moves funds on the paths that move none in the recorded log.
+fn use_rare_paths(pool: &mut Pool) {
+    let (backup, sale) = loop {
+        let backup = pool.books.state.clone();
+        pool.round();
+        if let Some(sale) = pool.books.view().open_sales().unwrap().pop() {
+            break (backup, sale);
+        }
+        assert!(pool.counts.rounds < 20);
+    };
+    let present = std::mem::replace(&mut pool.books.state, backup);
+    assert!(pool.run(pause_gateway(Provider::Paypal, true)));
+    assert!(pool.run(record_sale(&sale, SaleState::Paid)));
+    pool.books.state = present;
+    pool.round();
+    assert!(pool.run(note_refund(sale.id, 100)));
+    assert!(pool.run(settle_refund(sale.id, 100, Account::Bought)));
+    let next_id = sale.id + 1;
+    assert!(pool.run(resolve_sale(
+        next_id,
+        SaleState::Reserved,
+        SaleState::Returned
+    )));
+
+    let share = |number| sample_share(&format!("m{number}"), 1, 1_000);
+    let shares = (0..=MINERS_PER_STEP).map(share).collect();
+    assert!(pool.run(credit_shares(pool.books.index, shares)));
+    assert!(pool.run(record_block([1; 32], 100, share(0))));
+    assert!(pool.run(settle_block([1; 32], REWARD, 100)));
+    assert!(pool.run(distribute_block([1; 32])));
+}
+
+/// The holder's read-only link, API token, old and fresh session, and a session of the wallet.
+fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
+    assert!(pool.log_in(HOLDER, CredentialKind::Session, "old"));
+    for (kind, text) in [
+        (CredentialKind::ReadLink, "link"),
+        (CredentialKind::ApiToken, "token"),
+    ] {
+        let change = Change::MakeCredential(sample_credential(kind, text));
+        assert!(pool.run(as_user("old", change)));
+    }
+    pool.books.now_ms += HOUR_MS;
+    assert!(pool.log_in(HOLDER, CredentialKind::Session, "fresh"));
+    let wallet = pool.sign("a").owner_session_hash;
+    [
+        hash("link"),
+        hash("token"),
+        hash("old"),
+        hash("fresh"),
+        wallet,
+    ]
+}
+
+#[test]
+fn each_credential_makes_the_changes_of_the_table_and_no_others() {
+    let mut pool = Pool::new(COMMAND_VERSION, false, 0);
+    let credentials = credentials(&mut pool);
+    for path in PATHS {
+        let expected = match path.access {
+            Access::ReadOnly => [true, true, true, true, false],
+            Access::ApiToken => [false, true, true, true, false],
+            Access::Session => [false, false, true, true, false],
+            Access::FreshSession => [false, false, false, true, false],
+            Access::OwnerSession => [false, false, true, true, true],
+            Access::FreshOwnerSession => [false, false, false, true, true],
+            Access::WalletSession => [false, false, false, false, true],
+            _ => continue,
+        };
+        let is_admitted = |credential: Vec<u8>| {
+            let body = owner_change(path.name, "a", &credential, true);
+            let body = body.unwrap_or_else(|| match BLANKS[path.name].clone() {
+                Body::ByUser(command) => Body::ByUser(ByUser {
+                    credential_hash: credential,
+                    ..command
+                }),
+                other => panic!("{other:?} carries no credential"),
+            });
+            let is_by_user = matches!(body, Body::ByUser(_));
+            let command = raftpool_ledger::compose("test", pool.books.now_ms, body);
+            match pool.books.view().refusal_of(&command).unwrap() {
+                Some(Rejection::User(SessionOver | SessionNeeded | StepUpNeeded)) => false,
+                // For `OwnAddress`, this concerns the empty signature instead of the credential.
+                Some(Rejection::OwnerSessionOver) => is_by_user,
+                _ => true,
+            }
+        };
+        assert_eq!(credentials.clone().map(is_admitted), expected, "{path:?}");
+    }
+}
+
+#[test]
+fn an_owner_changes_the_settings_of_the_table_and_no_others() {
+    let mut pool = Pool::new(COMMAND_VERSION, false, 0);
+    assert!(pool.run(create_user(10, "ann", Role::Owner)));
+    assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
+    let (present, now_ms) = (pool.settings(), pool.books.now_ms);
+    let is_accepted = |body| {
+        let command = raftpool_ledger::compose("ann", now_ms, body);
+        pool.books.view().refusal_of(&command).unwrap().is_none()
+    };
+    for path in PATHS.iter().filter(|path| is_setting(path)) {
+        let wanted = [0, 1].map(|choice| altered(&present, path.name, choice));
+        let changes = wanted.into_iter().filter(|it| *it != present);
+        let valid = changes.map(change_settings);
+        let valid = valid.filter(|body| is_accepted(body.clone()));
+        let in_panel = Vec::from_iter(valid.map(|body| is_accepted(as_operator("ann", body))));
+        let observed = if in_panel.is_empty() {
+            Access::Node
+        } else if in_panel.contains(&false) {
+            Access::RestrictedOwner
+        } else {
+            Access::Operator(Role::Owner)
+        };
+        assert_eq!(observed, path.access, "{path:?}");
+    }
+}
