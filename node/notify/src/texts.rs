@@ -47,7 +47,7 @@ pub(crate) fn message(
         lines.push(format!("And {} more.", notice.more));
     }
     let is_security = notice.kind() == NoticeKind::Security;
-    if is_security && notice.deleted_name.is_empty() {
+    if is_security && notice.deleted_name.is_empty() && !notice.facts.iter().all(is_by_pool) {
         lines.push("If you did not expect this, secure your account.".into());
     }
     let site = service.url.as_ref().map(|url| url.trim_end_matches('/'));
@@ -159,6 +159,10 @@ impl Writer<'_> {
                 let (what, until) = (self.security(fact), self.zone.show(fact.effective_at_ms));
                 format!("{what} on {at}. It takes full effect on {until}.")
             }
+            NoticeKind::Security if fact.security() == SecurityEvent::Secured => format!(
+                "{} on {at}. Check its recovery methods and mining tokens, and add any that are missing.",
+                self.security(fact)
+            ),
             NoticeKind::Security => format!("{} on {at}.", self.security(fact)),
             NoticeKind::BlockFound => format!("{who} found a block at height {number} on {at}."),
             NoticeKind::WorkerSilent => stopped(fact, &who, &since),
@@ -229,12 +233,42 @@ impl Writer<'_> {
                 "The commission payout address was removed".into()
             }
             E::PayeeChanged => format!("The commission payout address was changed to {address}"),
+            E::PayeeAwaited => format!(
+                "A new commission payout address, {address}, which needs the previous one's \
+                 signature, was chosen"
+            ),
             E::DestinationChanged => format!("A new payment destination was set for {address}"),
             E::DestinationRemoved => {
                 format!("The payment destination of {address} was replaced by on-chain payouts")
             }
             E::DestinationRestored => format!(
                 "Check the payment destination of {address}: the pool restored it from a backup"
+            ),
+            E::DestinationAwaited => format!(
+                "A new payment destination, which needs the wallet's signature, was set for {address}"
+            ),
+            E::DestinationSigned => {
+                format!("The wallet of {address} confirmed its payment destination")
+            }
+            E::DestinationStopped => format!(
+                "The payment destination of {address} needs the wallet's signature; payouts were \
+                 switched to the wallet"
+            ),
+            E::DestinationKept => format!(
+                "Check the payment destination of {address}: it stays in effect, although the pool \
+                 began to require a wallet signature for new ones"
+            ),
+            E::BalanceDebited => format!(
+                "An operator debited {} from the balance of {address}",
+                self.amount(fact.amount_atomic)
+            ),
+            E::SaleTermsChanged => format!(
+                "Check the payout method of {address}: the pool announced a less favourable offer \
+                 for its balance"
+            ),
+            E::OperatorFactorAdded => format!(
+                "A first 2FA method was added to the operator account {}",
+                without_links(&fact.name)
             ),
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
@@ -268,6 +302,12 @@ impl Writer<'_> {
             .open(purpose, &self.user.id.to_be_bytes(), sealed)
             .ok()
     }
+}
+
+/// Securing the account does not undo these.
+fn is_by_pool(fact: &Fact) -> bool {
+    use SecurityEvent::{BalanceDebited, SaleTermsChanged};
+    matches!(fact.security(), BalanceDebited | SaleTermsChanged)
 }
 
 fn is_sale(fact: &Fact) -> bool {

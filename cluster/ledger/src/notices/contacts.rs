@@ -15,8 +15,8 @@ use crate::stop::Stop;
 use crate::users::check::{check_count, check_id, check_sealed, require};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, secrets, store};
-use crate::version::has_security;
-use crate::{Outcome, UserRejection};
+use crate::version::{has_security, is_finalized};
+use crate::{ACCESS_VERSION, Outcome, UserRejection};
 
 /// Most contacts of a user.
 pub const CONTACTS_MAX: usize = 5;
@@ -166,11 +166,17 @@ pub(crate) fn change(
 
 pub(crate) fn remove(books: &mut Draft<'_>, user: &User, id: u64) -> Result<(), Stop> {
     let kept_until_ms = Subject::Contacts.effective_at_ms(books, user)?;
-    let was_confirmed = change_settings(books, user.id, |_, settings| {
+    let was_confirmed = change_settings(books, user.id, |books, settings| {
         let removed = find(settings, id)?.clone();
         settings.contacts.retain(|contact| contact.id != id);
         let was_confirmed = is_confirmed(&removed);
-        if let Some(kept_until_ms) = kept_until_ms.filter(|_| was_confirmed) {
+        if let Some(mut kept_until_ms) = kept_until_ms.filter(|_| was_confirmed) {
+            // Otherwise it would become a recovery method after its removal.
+            if let Some(until_ms) = pending_until_ms(removed.pending, books.time_ms)
+                && is_finalized(books, ACCESS_VERSION)?
+            {
+                kept_until_ms = kept_until_ms.min(until_ms);
+            }
             let former = &mut settings.former_contacts;
             former.push(Contact {
                 kept_until_ms,
@@ -216,14 +222,18 @@ pub(crate) fn cancel(
     })
 }
 
-/// Brings the removed contacts back.
+/// Restores the removed contacts. From [`ACCESS_VERSION`] on, those that can reset the password stay
+/// removed.
 pub(crate) fn restore_removed(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
+    let restores_mailboxes = !is_finalized(books, ACCESS_VERSION)?;
     change_settings(books, user_id, |_, settings| {
         let contacts = &mut settings.contacts;
         contacts.retain(is_confirmed);
         for former in std::mem::take(&mut settings.former_contacts) {
             let is_same = |it: &Contact| it.id == former.id || it.fingerprint == former.fingerprint;
-            if !contacts.iter().any(is_same) {
+            if is_mailbox(&former) && !restores_mailboxes {
+                settings.former_contacts.push(former);
+            } else if !contacts.iter().any(is_same) {
                 contacts.push(Contact {
                     kept_until_ms: 0,
                     ..former

@@ -141,6 +141,27 @@ pub(crate) fn close(books: &mut Draft<'_>, command: &CloseOwnerSession) -> Resul
     Ok(Outcome::Done)
 }
 
+/// Uses up a signed challenge by recording it as a session that is already closed.
+pub(crate) fn use_challenge(
+    ledger: &mut Draft<'_>,
+    miner: &str,
+    challenge: &[u8],
+) -> Result<(), Stop> {
+    let (miner, session_hash) = (miner.to_owned(), vec![0; 32]);
+    let opening = OpenOwnerSession {
+        miner: miner.clone(),
+        session_hash: session_hash.clone(),
+        challenge: challenge.to_vec(),
+        expires_at_ms: ledger.time_ms.saturating_add(SESSION_TIME_MAX_MS),
+    };
+    open(ledger, &opening)?;
+    let closing = CloseOwnerSession {
+        miner,
+        session_hash,
+    };
+    close(ledger, &closing).map(drop)
+}
+
 /// Changes what an owner asks for, all of it or nothing.
 pub(crate) fn change(
     books: &mut Draft<'_>,
@@ -150,6 +171,7 @@ pub(crate) fn change(
     let miner = &command.miner;
     users::addresses::check_coin(books, miner)?;
     count(books, command)?;
+    users::terms_changes::record(books, command)?;
     set_preferences(books, settings, command)?;
     if let Some(is_required) = command.is_token_required {
         let rule = RequireToken {
@@ -189,6 +211,9 @@ pub(crate) fn change(
     {
         let fact = policy::fact_of(SecurityEvent::TermsChanged, books.coin.id, miner, None);
         policy::report(books, &user, fact)?;
+    }
+    if command.removes_destination {
+        crate::sales::destination::remove_by_owner(books, miner)?;
     }
     if command.evicts_account {
         users::addresses::disown(books, miner, SecurityEvent::Evicted, false)?;

@@ -86,7 +86,8 @@ fn account(user: &mut row::User, now: Now) {
     let ends = pending.map(|it| &mut it.until_ms);
     let ends = ends.chain(user.former_addresses.iter_mut().map(|it| &mut it.until_ms));
     let ends = ends.chain(user.former_factors.iter_mut().map(|it| &mut it.until_ms));
-    for end_ms in ends.chain([&mut user.approves_from_ms]) {
+    let ends = ends.chain(user.terms_changes.iter_mut().map(|it| &mut it.until_ms));
+    for end_ms in ends.chain([&mut user.approves_from_ms, &mut user.factor_counts_from_ms]) {
         cap_delay(end_ms, now);
     }
     let locks = user.password_locks.iter_mut().map(|it| &mut it.lock);

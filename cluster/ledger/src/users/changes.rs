@@ -37,6 +37,7 @@ pub(crate) fn change(books: &mut Draft<'_>, command: &ByUser) -> Result<Outcome,
     admit(books, &user, &credential, change, subject)?;
     if subject == Some(Subject::SecondFactors) {
         securing::keep_factors(books, &mut user)?;
+        operators::delay_first_factor(books, &mut user, change)?;
     }
     carry_out(books, &mut user, credential.id, change)?;
     audit_operator(books, &user, subject)?;
@@ -175,6 +176,7 @@ fn carry_out(
         Change::AddPasskey(passkey) => secrets::add_passkey(books, user, passkey)?,
         Change::RemovePasskey(id) => secrets::remove_passkey(books, user, id)?,
         Change::SecureAccount(sealed) => securing::secure(books, user, sealed)?,
+        Change::SecureAndRemove(secure) => securing::secure_and_remove(books, user, secure)?,
         Change::DeleteUser(_) => return life::leave(books, user),
     }
     store::save(books, user)

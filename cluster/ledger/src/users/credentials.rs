@@ -102,7 +102,7 @@ pub(super) fn open_session(
         user.credentials.retain(|each| Some(each.id) != idlest);
     }
     user.credentials.push(session);
-    Ok(())
+    policy::count_session(books, user)
 }
 
 /// Makes an API token or a link.

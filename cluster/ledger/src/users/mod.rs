@@ -17,6 +17,7 @@ pub(crate) mod reseal;
 pub(crate) mod secrets;
 pub(crate) mod securing;
 pub(crate) mod store;
+pub(crate) mod terms_changes;
 pub(crate) mod verify;
 mod view;
 

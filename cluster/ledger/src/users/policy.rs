@@ -6,6 +6,7 @@
 use raftpool_proto::ledger::{ContactState, Pending, User};
 
 use super::addresses::{coin_of, owns};
+use crate::ACCESS_VERSION;
 use crate::coin::CoinId;
 use crate::command::by_user::Change;
 use crate::command::{ChangeByOwner, Fact, NoticeKind, SecurityEvent};
@@ -13,7 +14,7 @@ use crate::draft::Draft;
 use crate::notices::outbox::tell;
 use crate::quota::HOUR_MS;
 use crate::stop::Stop;
-use crate::version::has_security;
+use crate::version::{has_security, is_finalized};
 
 /// How long a new recovery method or payee waits, and how long a removed recovery method still works.
 pub const DELAY_MS: u64 = 48 * HOUR_MS;
@@ -65,7 +66,9 @@ impl Subject {
         change: &Change,
     ) -> Result<Option<Self>, Stop> {
         Ok(Some(match change {
-            Change::SetPassword(_) | Change::SecureAccount(_) => Self::Password,
+            Change::SetPassword(_) | Change::SecureAccount(_) | Change::SecureAndRemove(_) => {
+                Self::Password
+            }
             Change::SetTotp(_)
             | Change::RemoveTotp(_)
             | Change::SetRecoveryCodes(_)
@@ -121,12 +124,23 @@ pub(crate) fn changes_other_terms(change: &ChangeByOwner) -> bool {
         || !change.referral_code.is_empty()
 }
 
-/// Nobody could be notified yet, so a delay would only keep a new user without a recovery method.
+/// Counts a new session towards the end of the account's setup.
+pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), Stop> {
+    let is_new = ledger.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS;
+    if is_new && user.sessions_opened < 2 && is_finalized(ledger, ACCESS_VERSION)? {
+        user.sessions_opened += 1;
+    }
+    Ok(())
+}
+
+/// Nobody could be notified yet, so a delay would only keep a new user without a recovery method. A second
+/// session ends the setup, because it may be an intruder's.
 fn is_being_set_up(books: &Draft<'_>, user: &User) -> Result<bool, Stop> {
     let settings = books.view().notice_settings(user.id)?;
     let mut contacts = settings.contacts.iter().chain(&settings.former_contacts);
     Ok(
         books.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
+            && user.sessions_opened < 2
             && contacts.all(|it| it.state() == ContactState::Unconfirmed)
             && user.former_addresses.is_empty()
             && !user.addresses.iter().any(|it| it.is_owned),

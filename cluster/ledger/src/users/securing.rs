@@ -2,19 +2,25 @@
 //!
 //! Whoever has a recovery method that is older than the delay can do it, whatever the intruder has changed
 //! since: removed methods and replaced factors still count for that long.
+//!
+//! The ledger cannot tell a holder who removed a stolen method from an intruder who removed the holder's.
+//! From [`ACCESS_VERSION`] on, securing therefore neither undoes nor completes a removal: the method works
+//! until its delay ends, and its holder can add it again.
 
 use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 
 use super::policy::{self, Subject, pending_until_ms};
 use super::view::VERSIONS_OF_A_GENERATION;
-use super::{addresses, secrets};
+use super::{addresses, secrets, terms_changes};
 use crate::coin::CoinId;
-use crate::command::SecurityEvent;
+use crate::command::{SecureAndRemove, SecurityEvent};
 use crate::draft::Draft;
 use crate::incentives::payees;
 use crate::notices::contacts;
+use crate::sales::destination;
 use crate::stop::Stop;
-use crate::{UserRejection, key};
+use crate::version::is_finalized;
+use crate::{ACCESS_VERSION, UserRejection, key};
 
 /// Whether a reset that was requested at this version of the secrets is still good. Only another reset
 /// voids it, or an intruder could keep doing so.
@@ -78,21 +84,19 @@ pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Sto
 pub(super) fn forget_expired(user: &mut User, now_ms: u64) {
     user.former_factors.take_if(|it| it.until_ms <= now_ms);
     user.former_addresses.retain(|it| now_ms < it.until_ms);
+    user.terms_changes.retain(|it| now_ms < it.until_ms);
 }
 
 /// Sets a new password, ends every credential, and reverts the changes that are still pending.
 pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
     forget_expired(user, books.time_ms);
     restore_factors(user, books.time_ms);
+    terms_changes::revert(books, user)?;
     cancel_pending(books, user, None)?;
+    destination::stop_sales(books, user)?;
     contacts::restore_removed(books, user.id)?;
-    for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
-        let owner = books.get(&key::owning_user(&miner))?;
-        if owner.is_none_or(|owner| owner.number == user.id) {
-            books.in_coin(CoinId::new(coin), |draft| {
-                addresses::restore(draft, user, &miner)
-            })?;
-        }
+    if !is_finalized(books, ACCESS_VERSION)? {
+        restore_addresses(books, user)?;
     }
     user.credentials.clear();
     user.known_sources.clear();
@@ -100,7 +104,34 @@ pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> R
     policy::report(books, user, policy::fact(SecurityEvent::Secured))
 }
 
-/// The same for a reset, which also voids the other resets that were requested.
+/// Removes recovery methods, and then secures the account.
+pub(super) fn secure_and_remove(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    command: &SecureAndRemove,
+) -> Result<(), Stop> {
+    for miner in &command.addresses {
+        addresses::unfollow(ledger, user, miner)?;
+    }
+    for id in &command.contact_ids {
+        contacts::remove(ledger, user, *id)?;
+    }
+    secure(ledger, user, &command.sealed_password)
+}
+
+fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+    for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
+        let owner = ledger.get(&key::owning_user(&miner))?;
+        if owner.is_none_or(|owner| owner.number == user.id) {
+            ledger.in_coin(CoinId::new(coin), |draft| {
+                addresses::restore(draft, user, &miner)
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// Secures the account for a reset, which also voids the other resets that were requested.
 pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
     secure(books, user, sealed)?;
     user.reset_floor = user.secrets_version;

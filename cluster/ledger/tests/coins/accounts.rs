@@ -38,7 +38,9 @@ fn one_session_follows_owns_and_groups_the_addresses_of_both_coins() {
     assert!(addresses(&books)[1].is_empty());
     let secure = Change::SecureAccount(b"\0\0\0\x01new".to_vec());
     books.done(change(secure));
-    assert_eq!(addresses(&books), [["a"], ["x"]]);
+    assert!(addresses(&books)[1].is_empty());
+    books.coin = SECOND;
+    assert_eq!(books.reset_by_wallet("x"), Outcome::Done);
 }
 
 #[test]
@@ -161,6 +163,13 @@ fn one_referral_code_earns_a_commission_in_each_coin() {
     books.refused(set_payee("t", "a"), NotFollowed("a".into()));
     books.done(follow_address("t", "x"));
     books.done(set_payee("t", "x"));
+    // The code already earns in the first coin, so that coin's payee must consent.
+    books.pass(2 * DAY_MS);
+    assert_eq!(referrers(&books).map(|it| it.payee), ["a", ""]);
+    books.invalid(sign_payee(1, "x", "x"), "signer");
+    books.invalid(sign_payee(1, "a", "x"), "signer");
+    books.coin = FIRST;
+    books.done(sign_payee(1, "a", "x"));
     for (coin, miner, reward) in [(FIRST, "c", 100_000_000), (SECOND, "y", 600_000_000_000)] {
         books.coin = coin;
         let share = Share {
@@ -179,11 +188,16 @@ fn one_referral_code_earns_a_commission_in_each_coin() {
     assert_eq!(earned, [50_000, 300_000_000]);
     assert_eq!(referrers(&books).map(|it| it.payee), ["a", "x"]);
 
-    books.coin = FIRST;
+    books.coin = SECOND;
     books.log_in("u");
+    books.done(follow_address("u", "y"));
+    books.done(set_payee("u", "y"));
+    books.done(sign_payee(1, "x", "y"));
+    books.coin = FIRST;
     let secure = Change::SecureAccount(b"\0\0\0\x01new".to_vec());
     books.done(as_user("u", secure));
-    assert_eq!(referrers(&books).map(|it| it.payee), ["a", ""]);
+    books.pass(2 * DAY_MS);
+    assert_eq!(referrers(&books).map(|it| it.payee), ["a", "x"]);
     books.done(manage_user(1, Action::Delete(true)));
     assert_eq!(both(&books, |view| view.referrer(1)), [None, None]);
 }

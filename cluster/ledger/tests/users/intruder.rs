@@ -1,6 +1,7 @@
 //! Whatever an intruder does with a stolen password or session, the owner is notified; and if the owner
 //! secures the account within the delay, the intruder keeps no access and is paid nothing.
 
+use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::users::DELAY_MS;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -94,6 +95,24 @@ impl Intrusion {
         self.books.is_done(body)
     }
 
+    /// Adds the holder's methods again, and returns the ID of her email address.
+    fn add_removed_methods(&mut self) -> u64 {
+        let ledger = &mut self.books;
+        ledger.log_in("holder");
+        ledger.own("holder", "a");
+        if !ledger.is_done(add_contact("holder", 4, Channel::Email, b"first")) {
+            return 1;
+        }
+        ledger.done(confirm_contact(1, 4));
+        4
+    }
+
+    fn assert_terms_are_reverted(&self) {
+        let view = self.books.view();
+        assert_eq!(view.terms("a").unwrap().own_threshold_atomic, 0);
+        assert!(!view.gate("a").unwrap().is_required);
+    }
+
     fn assert_is_out(&mut self) {
         let books = &mut self.books;
         assert!(!self.held.iter().any(|held| books.is_open(held)));
@@ -108,9 +127,9 @@ impl Intrusion {
     }
 }
 
-fn intrude(seed: u64) {
+fn intrude(seed: u64, version: u32) {
     let mut it = Intrusion {
-        books: Books::established(6),
+        books: Books::established(version),
         random: StdRng::seed_from_u64(seed),
         held: Vec::new(),
     };
@@ -136,10 +155,16 @@ fn intrude(seed: u64) {
     };
     assert_eq!(secured, Outcome::Done, "seed {seed}");
     it.assert_is_out();
+    let mut contact_id = 1;
+    if version >= ACCESS_VERSION {
+        it.assert_terms_are_reverted();
+        contact_id = it.add_removed_methods();
+    }
     it.books.pass(DELAY_MS);
     it.assert_is_out();
     let version = it.books.user().secrets_version;
-    assert_eq!(it.books.reset(version, By::ContactId(1)), Outcome::Done);
+    let by_mail = it.books.reset(version, By::ContactId(contact_id));
+    assert_eq!(by_mail, Outcome::Done);
     assert_eq!(it.books.reset_by_wallet("a"), Outcome::Done);
 }
 
@@ -148,6 +173,6 @@ fn an_owner_who_secures_the_account_in_time_leaves_the_intruder_nothing() {
     let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
     for seed in seed..seed + 500 {
         println!("seed {seed}");
-        intrude(seed);
+        intrude(seed, [6, ACCESS_VERSION][seed as usize % 2]);
     }
 }

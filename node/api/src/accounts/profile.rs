@@ -22,7 +22,7 @@ use super::{
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
     AccountSecurity, AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn,
-    PendingChange, PendingKind, RegisterAccount,
+    PendingKind, RecoveryKind, RegisterAccount,
 };
 use crate::number::time_ms;
 use crate::parameters::Asked;
@@ -174,9 +174,7 @@ pub(super) async fn account(asked: Asked, caller: Caller) -> Result<Response, Pr
 )]
 pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Response, Problem> {
     caller.session_only()?;
-    let read = caller.read_own(asked.min_index, |view, caller| {
-        Ok(security(caller, securing::pending(view, caller)?))
-    });
+    let read = caller.read_own(asked.min_index, security);
     Ok(not_kept(read.await?))
 }
 
@@ -225,8 +223,12 @@ pub(super) async fn delete_account(_: Asked, caller: Caller) -> Result<Response,
 
 /// `view` is that of the default coin.
 fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, StateError> {
-    let mut pending = securing::pending(view, caller)?;
-    for change in &mut pending {
+    let mut security = security(view, caller)?;
+    for method in &mut security.recovery_methods {
+        let is_email = method.kind == RecoveryKind::Email;
+        method.name.take_if(|_| is_email);
+    }
+    for change in &mut security.pending {
         let is_contact = matches!(
             change.kind,
             PendingKind::ContactAdded | PendingKind::ContactRemoved
@@ -247,7 +249,7 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
     }
     Ok(AccountExport {
         account: overview(view, caller)?,
-        security: security(caller, pending),
+        security,
         groups: groups::exported(view, &caller.record)?,
         notices: notices::exported(view, &caller.record)?,
         incentives: incentives::exported(view, caller)?,
@@ -283,7 +285,7 @@ fn overview(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountOverview, S
     })
 }
 
-fn security(caller: &Caller, pending: Vec<PendingChange>) -> AccountSecurity {
+fn security(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountSecurity, StateError> {
     let user = &caller.record;
     let open = |kind| {
         let all = user.credentials.iter();
@@ -295,15 +297,16 @@ fn security(caller: &Caller, pending: Vec<PendingChange>) -> AccountSecurity {
         label: passkey.label.clone(),
         created_at_ms: passkey.made_at_ms,
     });
-    AccountSecurity {
+    Ok(AccountSecurity {
         has_totp: !user.sealed_totp.is_empty(),
         recovery_codes_left: user.recovery_code_hashes.len(),
         passkeys: passkeys.collect(),
         sessions: sessions.map(|known| session(caller, known)).collect(),
         tokens: open(CredentialKind::ApiToken).map(key).collect(),
         links: open(CredentialKind::ReadLink).map(key).collect(),
-        pending,
-    }
+        pending: securing::pending(view, caller)?,
+        recovery_methods: securing::recovery_methods(view, caller)?,
+    })
 }
 
 fn session(caller: &Caller, known: &Credential) -> AccountSession {

@@ -3,12 +3,15 @@
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::{Channel, SecureAndRemove};
 use raftpool_ledger::users::pending_until_ms;
 use raftpool_ledger::view::{ContactState, LedgerView};
 
-use super::Caller;
 use super::sessions::logged_out;
-use crate::dto::account::{NewPassword, PendingChange, PendingKind};
+use super::{Caller, bad_field};
+use crate::dto::account::{
+    NewPassword, PendingChange, PendingKind, RecoveryKind, RecoveryMethod, SecureAccount,
+};
 use crate::notices::shown_contact;
 use crate::parameters::Asked;
 use crate::private::{Given, of_body};
@@ -16,24 +19,78 @@ use crate::problem::Problem;
 
 /// Sets a new password, revokes all sessions, API tokens and links, and reverts pending changes.
 ///
+/// Changes that the account made to minimum payouts, reward schemes and mining tokens in the last 48
+/// hours are reverted too. Removed recovery methods are not restored.
 /// The current session also ends. Requires a login or step-up within the last 5 minutes.
 #[utoipa::path(
     post,
     path = "/api/v1/account/secure",
     tag = "accounts",
-    request_body = NewPassword,
+    request_body = SecureAccount,
     responses((status = 204, description = "The account was secured")),
     security(("cookie" = []))
 )]
 pub(super) async fn secure_account(
     _: Asked,
     caller: Caller,
-    body: Given<NewPassword>,
+    body: Given<SecureAccount>,
 ) -> Result<Response, Problem> {
-    let sealed = caller.seal_new_password(of_body(body)?).await?;
-    let index = caller.change(Change::SecureAccount(sealed)).await?;
+    let SecureAccount { password, remove } = of_body(body)?;
+    let sealed_password = caller.seal_new_password(NewPassword { password }).await?;
+    let change = match remove.is_empty() {
+        true => Change::SecureAccount(sealed_password),
+        false => Change::SecureAndRemove(SecureAndRemove {
+            sealed_password,
+            ..removals(&caller, &remove).await?
+        }),
+    };
+    let index = caller.change(change).await?;
     tracing::info!(account = caller.user, index, "account secured");
     Ok(logged_out(&caller, index))
+}
+
+/// The recovery methods that have these IDs, as a command without a password.
+async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Problem> {
+    let methods = caller.read_own(None, recovery_methods).await?.value;
+    if !ids.iter().all(|id| methods.iter().any(|it| it.id == *id)) {
+        let problem = "invalid ID: expected one of recovery_methods in /api/v1/account/security";
+        return Err(bad_field("remove", problem));
+    }
+    let mut command = SecureAndRemove::default();
+    for method in methods.into_iter().filter(|it| ids.contains(&it.id)) {
+        match method.kind {
+            RecoveryKind::Wallet => command.addresses.push(method.id),
+            RecoveryKind::Email => command.contact_ids.extend(method.id.parse::<u64>().ok()),
+        }
+    }
+    Ok(command)
+}
+
+/// The methods that can reset the password, and that securing the account would keep.
+pub(super) fn recovery_methods(
+    view: &LedgerView<'_>,
+    caller: &Caller,
+) -> Result<Vec<RecoveryMethod>, StateError> {
+    let user = &caller.record;
+    let is_in_effect = |pending| pending_until_ms(pending, caller.now_ms).is_none();
+    let wallets = user.addresses.iter();
+    let wallets = wallets.filter(|it| it.is_owned && is_in_effect(it.pending));
+    let wallets = wallets.map(|address| RecoveryMethod {
+        kind: RecoveryKind::Wallet,
+        id: address.miner.clone(),
+        name: Some(address.miner.clone()),
+    });
+    let contacts = view.notice_settings(user.id)?.contacts;
+    let emails = contacts.iter().filter(|it| {
+        let is_verified = it.state() != ContactState::Unconfirmed;
+        it.channel() == Channel::Email && is_verified && is_in_effect(it.pending)
+    });
+    let emails = emails.map(|contact| RecoveryMethod {
+        kind: RecoveryKind::Email,
+        id: contact.id.to_string(),
+        name: shown_contact(&caller.desk, user.id, contact),
+    });
+    Ok(wallets.chain(emails).collect())
 }
 
 /// What has not taken full effect yet, the soonest first.

@@ -52,3 +52,32 @@ async fn a_mistyped_key_seals_nothing() -> Result<()> {
     node.browser().post(ACCOUNT, body).await?.expect(503)?;
     pool.register("other").await.map(drop)
 }
+
+#[tokio::test]
+async fn securing_removes_the_chosen_recovery_methods_and_keeps_the_others() -> Result<()> {
+    let (pool, browser) = begin().await?;
+    browser.own(NAME, ALICE).await?;
+    browser.own(NAME, BOB).await?;
+    let mail_id = confirmed(&pool, &browser, "mail", "farm@example.org").await?;
+    let wallet = |address| json!({"kind": "wallet", "id": address, "name": address});
+    let listed = security(&browser).await?["recovery_methods"].take();
+    assert_eq!(listed, json!([wallet(ALICE)]));
+
+    pool.clock.advance(2 * DAY_MS);
+    browser.log_in(NAME, PASSWORD).await?.expect(201)?;
+    let mail = json!({"kind": "email", "id": mail_id.to_string(), "name": "farm@example.org"});
+    let listed = security(&browser).await?["recovery_methods"].take();
+    assert_eq!(listed, json!([wallet(ALICE), wallet(BOB), mail]));
+    let unknown = json!({"password": NEW_PASSWORD, "remove": [BOB, "xet:nobody"]});
+    let rejected = browser.post(&path("secure"), unknown).await?;
+    assert_eq!(rejected.code(), "bad_body");
+
+    let body = json!({"password": NEW_PASSWORD, "remove": [BOB, mail["id"]]});
+    browser.post(&path("secure"), body).await?.expect(204)?;
+    browser.log_in(NAME, NEW_PASSWORD).await?.expect(201)?;
+    let after = security(&browser).await?;
+    assert_eq!(after["recovery_methods"], json!([wallet(ALICE)]));
+    let kinds = [&after["pending"][0]["kind"], &after["pending"][1]["kind"]];
+    assert_eq!(kinds, ["wallet_removed", "contact_removed"]);
+    Ok(())
+}
