@@ -32,12 +32,14 @@ pub(crate) async fn livez(
     answer_livez(&checks, &uri)
 }
 
-/// `GET /readyz` on the API's listener.
+/// `GET /readyz` on the API's listener, which is public.
 pub(crate) async fn readyz(
     State(checks): State<Arc<Checks>>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    answer_readyz(&checks, &uri).await
+    let (mut conditions, is_verbose) = check_readiness(&checks, &uri).await?;
+    checks.redact(&mut conditions).await;
+    Ok(readiness_response(conditions, is_verbose))
 }
 
 /// Answers from memory alone.
@@ -51,17 +53,26 @@ fn answer_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
     Ok((status, Json(ConditionState::from(liveness))).into_response())
 }
 
-/// Asks the ledger, the cluster and what the process knows of its daemons.
+/// `GET /readyz` on the private listener.
 async fn answer_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
+    let (conditions, is_verbose) = check_readiness(checks, uri).await?;
+    Ok(readiness_response(conditions, is_verbose))
+}
+
+/// The requested conditions of the ledger, the cluster and the daemons, and whether `verbose` is set.
+async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, bool), Problem> {
     let parameters = Parameters::of(uri, &["for", "verbose"])?;
     let purpose: Option<Purpose> = parameters.read("for")?;
     let purpose = purpose.unwrap_or(Purpose::Everything);
-    let conditions = checks.readiness(purpose).await;
-    if parameters.has("verbose") {
-        return Ok(in_lines("readyz", &conditions));
+    Ok((checks.readiness(purpose).await, parameters.has("verbose")))
+}
+
+fn readiness_response(conditions: Vec<Condition>, is_verbose: bool) -> Response {
+    if is_verbose {
+        return in_lines("readyz", &conditions);
     }
     let readiness = Readiness::from(conditions);
-    Ok((status_of(readiness.ready), Json(readiness)).into_response())
+    (status_of(readiness.ready), Json(readiness)).into_response()
 }
 
 fn in_lines(name: &str, conditions: &[Condition]) -> Response {

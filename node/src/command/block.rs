@@ -274,7 +274,10 @@ fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
     }
     if answer.parts.next_after.is_some() {
         let path = coin.path("/api/v1/window/shares");
-        let _ = writeln!(lines, "more miners are not shown; {path} lists all of them");
+        let _ = writeln!(
+            lines,
+            "more miners are not shown; {path} lists all that are not hidden"
+        );
     }
     lines
 }
@@ -355,7 +358,7 @@ mod tests {
             block_simulation(&proof(&json!([part]), Some("7")), &PoolCoin::default()),
             "a block of 2.00000000 XEL found now would pay 0.02100000 XEL in pool fees (1.05 %) \
              and 1.97900000 XEL to miners\n  xet:a: 1.98000000 XEL for weight 3 of 4\nmore miners \
-             are not shown; /api/v1/window/shares lists all of them\n"
+             are not shown; /api/v1/window/shares lists all that are not hidden\n"
         );
         assert!(
             block_simulation(&proof(&json!([]), None), &PoolCoin::default())

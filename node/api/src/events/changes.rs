@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::dto::block::Block;
 use crate::dto::event::{BlockChange, PayoutChange};
 use crate::json::to_text;
+use crate::privacy::redact_payout;
 
 /// Most changes of one read. A pool that was looked away from for longer is looked at anew.
 pub(super) const CHANGES_MAX: usize = 200;
@@ -92,15 +93,15 @@ fn payout_change(
     entry: &JournalEntry,
     id: u64,
 ) -> Result<Option<Change>, StateError> {
-    Ok(view.payout(id)?.and_then(|payout| {
-        let payout = (&payout).into();
-        let change = PayoutChange {
-            index: entry.index,
-            change: entry.kind.into(),
-            payout,
-        };
-        told(entry.index, About::Payouts, &change)
-    }))
+    let Some(payout) = view.payout(id)? else {
+        return Ok(None);
+    };
+    let change = PayoutChange {
+        index: entry.index,
+        change: entry.kind.into(),
+        payout: (&redact_payout(view, payout)?).into(),
+    };
+    Ok(told(entry.index, About::Payouts, &change))
 }
 
 fn told(index: u64, about: About, change: &impl Serialize) -> Option<Change> {

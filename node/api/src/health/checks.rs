@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use crate::dto::word::Words;
 use crate::facts::{Condition, LiveFacts};
+use crate::privacy::redact;
 use crate::reading::Reader;
 
 /// How long the cluster may take to confirm that this node is up to date.
@@ -17,6 +18,9 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a confirmation is good for. Anybody may ask `/readyz`, and each confirmation costs
 /// the cluster a round of messages.
 const QUORUM_REUSE: Duration = Duration::from_millis(200);
+
+/// How long a public probe waits for the ledger to redact a detail.
+const REDACTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What somebody is to be sent to this node for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -116,6 +120,21 @@ impl Checks {
         let live = self.live.conditions().into_iter();
         conditions.extend(live.filter(|condition| purpose.counts(condition.name)));
         conditions
+    }
+
+    /// Removes hidden addresses from the state of payouts, the only condition that can name a miner.
+    pub(super) async fn redact(&self, conditions: &mut [Condition]) {
+        for condition in conditions.iter_mut().filter(|it| it.name == "payouts") {
+            let mut detail = std::mem::take(&mut condition.detail);
+            let read = self.reader.read(None, move |view| {
+                redact(view, &mut detail)?;
+                Ok(detail)
+            });
+            condition.detail = match tokio::time::timeout(REDACTION_TIMEOUT, read).await {
+                Ok(Ok(redacted)) => redacted.value,
+                _ => "withheld because the ledger cannot be read".into(),
+            };
+        }
     }
 
     async fn quorum_confirmed(&self) -> Condition {

@@ -2,7 +2,7 @@
 
 use raftpool_ledger::series::Step;
 
-use super::{Cursor, Rows, takes};
+use super::{Address, Cursor, Rows, takes};
 
 takes! {
     /// A page of a list by name.
@@ -29,6 +29,8 @@ takes! {
     Parts {
         /// Block amount to assume for the calculation, in atomic units.
         amount_atomic: Option<u64>,
+        /// Return only this miner's portion, even if the miner is hidden.
+        miner: Option<Address>,
         /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<u64>,
         /// Maximum number of items to return.

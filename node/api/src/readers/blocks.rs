@@ -8,13 +8,17 @@ use crate::dto::block::Block;
 use crate::dto::names::BlockState;
 use crate::dto::reward::Reward;
 use crate::number::ratio;
+use crate::privacy::redact;
 use crate::weights::WeightsKept;
 
 impl Block {
     /// A block as everybody may see it.
     pub(crate) fn read(view: &LedgerView<'_>, block: view::Block) -> Result<Self, StateError> {
         let is_finder_hidden = view.is_hidden(&block.miner)?;
-        let shown = Self::from(block);
+        let mut shown = Self::from(block);
+        if let Some(reason) = &mut shown.orphan_reason {
+            redact(view, reason)?;
+        }
         Ok(match is_finder_hidden {
             false => shown,
             true => Self {

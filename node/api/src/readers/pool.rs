@@ -11,6 +11,7 @@ use crate::dto::payout::PayoutSummary;
 use crate::dto::pool::{PayoutQueue, PayoutState, Pool, PoolSettings, Window};
 use crate::dto::worker::{Hashrates, last_day};
 use crate::number::{blocks_of_work, ratio, time_ms};
+use crate::privacy::redact;
 
 /// Thousandths, the unit of the window in the settings.
 const MILLI: u128 = 1000;
@@ -68,8 +69,12 @@ impl PayoutState {
             true => Some(0),
             false => settings.map(|settings| settings.payout_interval_ms),
         };
+        let mut paused_reason = view.payouts_paused()?;
+        if let Some(reason) = &mut paused_reason {
+            redact(view, reason)?;
+        }
         Ok(Self {
-            paused_reason: view.payouts_paused()?,
+            paused_reason,
             open: open.first().map(PayoutSummary::from),
             open_payouts: open.iter().map(PayoutSummary::from).collect(),
             queue,

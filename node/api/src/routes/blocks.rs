@@ -11,6 +11,7 @@ use crate::dto::{Page, PageBack};
 use crate::parameters::places::{Named, OfBlock};
 use crate::parameters::shared::{BackInTime, ByName};
 use crate::parameters::{Address, Asked, takes};
+use crate::privacy::Selection;
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -33,6 +34,8 @@ takes! {
     Shares {
         /// Block amount to assume for the calculation, in atomic units.
         amount_atomic: Option<u64>,
+        /// Return only this miner's portion, even if the miner is hidden.
+        miner: Option<Address>,
         ..page: ByName
     }
 }
@@ -105,7 +108,7 @@ pub(crate) async fn block(
 /// For a settled block, the calculation uses the amount paid by the chain. For a maturing block, it
 /// uses the reward expected when the block was found; if that is unknown, `amount_atomic` is
 /// required. The list is empty for orphaned blocks, and for old blocks whose weights have been
-/// pruned.
+/// pruned. Hidden miners are omitted unless `miner` names one.
 #[utoipa::path(
     get,
     path = "/api/v1/blocks/{hash}/shares",
@@ -124,8 +127,10 @@ pub(crate) async fn block_shares(
 ) -> Answer<BlockShares> {
     let Shares {
         amount_atomic: given,
+        miner,
         page: ByName { after, limit },
     } = asked.by;
+    let selection = Selection::Listed.or_named(miner.as_deref());
     let found = app.reader.read(asked.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
             return Ok(None);
@@ -138,8 +143,13 @@ pub(crate) async fn block_shares(
         let Some(amount) = given.or(paid) else {
             return Ok(Some(None));
         };
-        let mut shares = view.block_shares(&hash, amount)?;
-        shares.retain(|(miner, _)| after.as_deref().is_none_or(|after| after < miner.as_str()));
+        let mut shares = Vec::new();
+        for (miner, share) in view.block_shares(&hash, amount)? {
+            let is_next = after.as_deref().is_none_or(|after| after < miner.as_str());
+            if is_next && shares.len() <= limit && selection.includes(view, &miner)? {
+                shares.push((miner, share));
+            }
+        }
         let row = |(miner, share): (String, u64)| MinerShare {
             miner,
             share_atomic: share.into(),

@@ -16,6 +16,7 @@ use crate::dto::{Page, PageBack};
 use crate::parameters::places::{Named, OfBlock, OfMiner};
 use crate::parameters::shared::{BackInTime, Parts};
 use crate::parameters::{Asked, Cursor, Kind, Rows, TEXT_LENGTH_MAX, takes, text_like};
+use crate::privacy::Selection;
 use crate::problem::Problem;
 use crate::reading::{At, Reader};
 use crate::typed::shorten;
@@ -207,6 +208,7 @@ pub(crate) async fn statement(
 /// Get the distribution of a block's reward, with the weights.
 ///
 /// For a maturing block, the calculation uses the expected reward unless `amount_atomic` is given.
+/// Hidden miners are omitted unless `miner` names one; `weights_total` includes them.
 #[utoipa::path(
     get,
     path = "/api/v1/blocks/{hash}/proof",
@@ -225,15 +227,18 @@ pub(crate) async fn block_proof(
 ) -> Answer<BlockProof> {
     let Parts {
         amount_atomic,
+        miner,
         after,
         limit,
     } = asked.by;
+    let selection = Selection::Listed.or_named(miner.as_deref());
     let found = app.reader.read(asked.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
             return Ok(None);
         };
         let amount = amount_atomic.unwrap_or(amount_of(&block));
-        let parts = view.block_parts(&hash, amount, after, limit + 1)?;
+        let read = |after, count| view.block_parts(&hash, amount, after, count);
+        let parts = selection.parts(view, after, limit + 1, read)?;
         let settings = view.settings_at(block.found_at_ms)?;
         let weights = Weights {
             window_milli: settings.map_or(0, |settings| settings.pplns_window_milli),
@@ -254,6 +259,7 @@ pub(crate) async fn block_proof(
 /// Simulate the distribution of a PPLNS block found now.
 ///
 /// Without `amount_atomic`, the calculation uses the actual or expected reward of the latest block.
+/// Hidden miners are omitted unless `miner` names one; `weights_total` includes them.
 #[utoipa::path(
     get,
     path = "/api/v1/window/shares",
@@ -269,16 +275,22 @@ pub(crate) async fn window_shares(
     State(app): State<App>,
     asked: Asked<Parts>,
 ) -> Answer<BlockProof> {
-    simulate_block(&app.reader, asked).await
+    simulate(&app.reader, asked, Selection::Listed).await
 }
 
-/// The same for whoever has a reader.
+/// The same for operators, including hidden miners.
 pub(crate) async fn simulate_block(reader: &Reader, asked: Asked<Parts>) -> Answer<BlockProof> {
+    simulate(reader, asked, Selection::All).await
+}
+
+async fn simulate(reader: &Reader, asked: Asked<Parts>, all: Selection) -> Answer<BlockProof> {
     let Parts {
         amount_atomic,
+        miner,
         after,
         limit,
     } = asked.by;
+    let selection = all.or_named(miner.as_deref());
     reader
         .read(asked.min_index, move |view| {
             let amount = match (amount_atomic, view.blocks(None, 1)?.first()) {
@@ -286,7 +298,12 @@ pub(crate) async fn simulate_block(reader: &Reader, asked: Asked<Parts>) -> Answ
                 (None, Some(block)) => amount_of(block),
                 (None, None) => 0,
             };
-            let (total, parts) = view.window_parts(amount, after, limit + 1)?;
+            let mut total = 0;
+            let parts = selection.parts(view, after, limit + 1, |after, count| {
+                let (sum, parts) = view.window_parts(amount, after, count)?;
+                total = sum;
+                Ok(parts)
+            })?;
             let settings = view.settings()?.unwrap_or_default();
             let weights = Weights {
                 window_milli: settings.pplns_window_milli,

@@ -10,6 +10,7 @@ use crate::dto::incident::{ChangedSetting, Incident};
 use crate::dto::names::IncidentKind;
 use crate::parameters::shared::BackInTime;
 use crate::parameters::{Asked, takes};
+use crate::privacy::redact;
 use crate::reading::At;
 
 /// Most changes that one request looks at for those that are of interest to everybody.
@@ -61,6 +62,9 @@ pub(crate) async fn incidents(
                     && let Some(before) = view.settings_before(incident.index, LOOKED_AT_MAX)?
                 {
                     incident.settings = ChangedSetting::between(before, after);
+                }
+                if let Some(reason) = incident.as_mut().and_then(|it| it.reason.as_mut()) {
+                    redact(view, reason)?;
                 }
                 Ok(incident)
             })

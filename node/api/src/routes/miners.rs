@@ -19,6 +19,7 @@ use crate::json::Plain;
 use crate::parameters::places::{Named, OfMiner, OfWorker};
 use crate::parameters::shared::{BackInTime, ByName};
 use crate::parameters::{Asked, Rows, takes};
+use crate::privacy::{listed, redact_payout};
 use crate::problem::{INDEX_NOT_REACHED, Problem};
 use crate::readers::Whose;
 use crate::reading::At;
@@ -68,28 +69,25 @@ pub(crate) async fn miners(State(app): State<App>, asked: Asked<ByName>) -> Answ
 }
 
 /// So many miners that are not hidden, and where the look was cut short, if it was. Hidden ones are
-/// passed over here, because a page that ended with one would name it as where to go on.
+/// skipped, and the scan stops only after a listed miner, because the cursor is an address.
 fn shown_miners(
     view: &LedgerView<'_>,
     mut after: Option<String>,
     wanted: usize,
 ) -> Result<(Vec<view::Miner>, Option<String>), StateError> {
     const LOOKED_AT_MAX: usize = 10_000;
-    let mut shown = Vec::new();
-    for _ in 0..LOOKED_AT_MAX / wanted {
+    let (mut shown, mut scanned) = (Vec::new(), 0);
+    while scanned < LOOKED_AT_MAX || shown.is_empty() {
         let found = view.miners(after.as_deref(), wanted)?;
+        scanned += found.len();
         let is_last = found.len() < wanted;
         after = found.last().map(|miner| miner.address.clone());
-        for miner in found {
-            if !view.is_hidden(&miner.address)? {
-                shown.push(miner);
-            }
-        }
+        shown.extend(listed(view, found, |miner| miner.address.as_str())?);
         if is_last || shown.len() >= wanted {
             return Ok((shown, None));
         }
     }
-    let cut_after = shown.last().map(|miner| miner.address.clone()).or(after);
+    let cut_after = shown.last().map(|miner| miner.address.clone());
     Ok((shown, cut_after))
 }
 
@@ -270,10 +268,16 @@ pub(crate) async fn top_miners(State(app): State<App>, asked: Asked<First>) -> A
         );
         return Err(Problem::new(INDEX_NOT_REACHED, detail).at(counted.index));
     }
+    let mut top = TopMiners::new(&counted.value, by.unwrap_or(Ranking::Hashrate), limit);
+    // The ranking is cached, so a miner may have become hidden since.
+    let top = app.reader.read(None, move |view| {
+        top.items = listed(view, top.items, |it| it.miner.address.as_str())?;
+        Ok(top)
+    });
     Ok(At {
         index: counted.index,
         ledger_time_ms: counted.ledger_time_ms,
-        value: TopMiners::new(&counted.value, by.unwrap_or(Ranking::Hashrate), limit),
+        value: top.await?.value,
     })
 }
 
@@ -318,7 +322,9 @@ pub(crate) async fn miner_payouts(
     let BackInTime { before, limit } = asked.by;
     app.reader
         .about_miner(asked.min_index, address, move |view, address| {
-            let payouts = view.miner_payouts(address, before, limit + 1)?;
+            let payouts = view.miner_payouts(address, before, limit + 1)?.into_iter();
+            let payouts = payouts.map(|payout| redact_payout(view, payout));
+            let payouts = payouts.collect::<Result<Vec<_>, _>>()?;
             let item = |payout| MinerPayout::new(&payout, address);
             Ok(PageBack::new(payouts, limit, |payout| payout.id, item))
         })

@@ -10,6 +10,7 @@ use crate::dto::payout::{PayoutDetail, PayoutSummary};
 use crate::parameters::places::{Named, OfPayout};
 use crate::parameters::shared::BackInTime;
 use crate::parameters::{Asked, takes};
+use crate::privacy::{listed, redact_payout};
 use crate::reading::At;
 
 /// Most payouts that one request looks at for those that are asked for.
@@ -49,14 +50,18 @@ pub(crate) async fn payouts(
             let read = |before, count| view.payouts(before, count);
             PageBack::some(page.before, page.limit, LOOKED_AT_MAX, read, |payout| {
                 let stage = PayoutStage::from(&payout.status);
-                let is_wanted = status.is_none_or(|status| stage == status);
-                Ok(is_wanted.then(|| PayoutSummary::from(&payout)))
+                if status.is_some_and(|status| stage != status) {
+                    return Ok(None);
+                }
+                Ok(Some(PayoutSummary::from(&redact_payout(view, payout)?)))
             })
         })
         .await
 }
 
 /// Get a payout with its transfers and signed transactions.
+///
+/// Transfers to hidden miners are omitted; `payees` and the totals include them.
 #[utoipa::path(
     get,
     path = "/api/v1/payouts/{id}",
@@ -76,7 +81,12 @@ pub(crate) async fn payout(
     let found = app
         .reader
         .read(asked.min_index, move |view| {
-            Ok(view.payout(id)?.map(PayoutDetail::from))
+            let Some(payout) = view.payout(id)? else {
+                return Ok(None);
+            };
+            let mut detail = PayoutDetail::from(redact_payout(view, payout)?);
+            detail.transfers = listed(view, detail.transfers, |it| it.address.as_str())?;
+            Ok(Some(detail))
         })
         .await?;
     found.or_not_found(|| format!("payout {id} not found"))

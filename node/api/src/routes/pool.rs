@@ -12,6 +12,7 @@ use crate::dto::lateness::Lateness;
 use crate::dto::node::Node;
 use crate::dto::pool::PoolAndNode;
 use crate::parameters::Asked;
+use crate::privacy::redact;
 use crate::reading::At;
 
 /// Get the pool's settings, balances and counters, and the state of the responding node.
@@ -27,21 +28,26 @@ use crate::reading::At;
 )]
 pub(crate) async fn pool(State(app): State<App>, asked: Asked) -> Answer<PoolAndNode> {
     let (kept, min_index) = (Arc::clone(&app.pool), asked.min_index);
-    let read = move |view: &LedgerView<'_>| kept.read(view, min_index);
-    let mut pool = app.reader.read(min_index, read).await?;
-    pool.value.expire_price(app.clock.now_ms());
+    let mut facts = app.live.node();
+    let read = move |view: &LedgerView<'_>| {
+        let payout = &mut facts.payout;
+        for text in payout.alarms.iter_mut().chain([&mut payout.status]) {
+            redact(view, text)?;
+        }
+        Ok((kept.read(view, min_index)?, facts))
+    };
+    let mut found = app.reader.read(min_index, read).await?;
+    found.value.0.expire_price(app.clock.now_ms());
     let active = app
         .census
         .take(&app.reader, app.offline_after())
         .await?
         .value
         .active;
-    let node = Node::new(
-        app.live.node(),
-        app.cluster.leadership(),
-        app.clock.now_ms(),
-    );
-    Ok(pool.map(|pool| PoolAndNode { pool, active, node }))
+    Ok(found.map(|(pool, facts)| {
+        let node = Node::new(facts, app.cluster.leadership(), app.clock.now_ms());
+        PoolAndNode { pool, active, node }
+    }))
 }
 
 /// Get the outcomes of found blocks, grouped by how far their template was behind.

@@ -24,6 +24,7 @@ mod finance;
 mod gateways;
 mod groups;
 mod health;
+mod hidden;
 mod hostile;
 mod incentives;
 mod lateness;

@@ -1,0 +1,264 @@
+//! No public response has the address of a hidden miner. The endpoints come from the OpenAPI document,
+//! so a new one is covered without a change here.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_api::PayoutFacts;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{OrphanBlock, PausePayouts, ReleasePayout, Scheme};
+use raftpool_ledger::testing::{record_block, sample_share, settle_block};
+use serde_json::{Value, json};
+
+use crate::incentives::{SUNDAY, pass_days, rules, set_rules};
+use crate::owners::{change, session_of};
+use crate::support::{ALICE, BOB, TestPool, decimal};
+
+const DEADLINE: Duration = Duration::from_secs(60);
+const CAROL: &str = "xet:carol";
+
+/// The public endpoints that the document does not have.
+const OTHER_PATHS: [&str; 17] = [
+    "/",
+    "/livez",
+    "/readyz",
+    "/readyz?verbose",
+    "/metrics",
+    "/info",
+    "/ministats",
+    "/stats",
+    "/stats/{address}",
+    "/api/pools",
+    "/api/pools/xel1",
+    "/api/pools/xel1/miners",
+    "/api/pools/xel1/blocks",
+    "/api/pools/xel1/payments",
+    "/api/pools/xel1/miners/{address}/payments",
+    "/api/v2/pools/xel1/blocks",
+    "/api/v2/pools/xel1/payments",
+];
+
+/// The public endpoints for which the pool has no data, and whose errors are checked instead.
+const WITHOUT_DATA: [&str; 3] = [
+    "/api/v1/account/unsubscribe/{token}",
+    "/api/v1/branding/logo/{hash}",
+    "/api/v1/referral-codes/{code}",
+];
+
+/// Alice has work, blocks, payouts and a bonus, and every reason and alarm names her.
+async fn pool_with_alice_everywhere() -> Result<TestPool> {
+    let pool = TestPool::with_accounts().await?;
+    set_rules(&pool, Some(rules()))?;
+    pool.credit(CAROL, "rig", 100)?;
+    pool.credit(ALICE, "garage", 400)?;
+    pool.record_block_worth(6, 1_000_000)?;
+    let mut solo = sample_share(ALICE, 100, 1_024);
+    solo.set_scheme(Scheme::Solo);
+    pool.propose(record_block([7; 32], 107, solo))?;
+    pool.propose(settle_block([7; 32], 200_000_000, 207))?;
+    pool.record_block_worth(8, 1_000_000)?;
+    pool.confirm(2)?;
+    pass_days(&pool, 3)?;
+    pool.credit(ALICE, "garage", 200)?;
+
+    let reason = format!("cannot pay {ALICE}: see payee:{ALICE}, ({ALICE}).");
+    pool.reserve(3, &[(ALICE, 100_000), (BOB, 100_000)])?;
+    pool.propose(Body::ReleasePayout(ReleasePayout {
+        payout_id: 3,
+        reason: reason.clone(),
+        term: 1,
+        ..ReleasePayout::default()
+    }))?;
+    pool.propose(Body::OrphanBlock(OrphanBlock {
+        hash: vec![8; 32],
+        reason: reason.clone(),
+        ..OrphanBlock::default()
+    }))?;
+    pool.propose(Body::PausePayouts(PausePayouts {
+        paused: true,
+        reason: reason.clone(),
+        ..PausePayouts::default()
+    }))?;
+    *pool.facts.payout.lock().expect("no panic") = PayoutFacts {
+        status: reason.clone(),
+        alarms: vec![reason],
+    };
+    Ok(pool)
+}
+
+async fn hide_alice(pool: &TestPool) -> Result<()> {
+    let session = session_of(pool, ALICE).await?;
+    let response = change(pool, &session, json!({"is_hidden": true})).await?;
+    response.error_for_status()?;
+    Ok(())
+}
+
+/// A path with each of the pool's blocks or payouts, and with Bob as the miner.
+fn instances(template: &str) -> BTreeSet<String> {
+    let instance = |number: u8| {
+        let parts = template.split('/').map(|part| match part {
+            "{address}" => BOB.to_owned(),
+            "{worker}" => "rig".to_owned(),
+            "{day}" => SUNDAY.to_string(),
+            "{hash}" => format!("{number:02x}").repeat(32),
+            part if part.starts_with('{') => number.to_string(),
+            part => part.to_owned(),
+        });
+        parts.collect::<Vec<_>>().join("/")
+    };
+    (1..=8).map(instance).collect()
+}
+
+/// Every page of a response with one item a page, so that each cursor appears; and whether it succeeded.
+async fn pages(pool: &TestPool, path: &str, operation: &Value) -> Result<(bool, String)> {
+    let parameters = operation["parameters"].as_array().into_iter().flatten();
+    let names: Vec<_> = parameters.filter_map(|it| it["name"].as_str()).collect();
+    let mut fixed = Vec::new();
+    if names.contains(&"limit") && names.iter().any(|it| ["after", "before"].contains(it)) {
+        fixed.push("limit=1".to_owned());
+    }
+    if names.contains(&"amount_atomic") {
+        fixed.push("amount_atomic=1000000".to_owned());
+    }
+    let (mut all, mut cursor) = (String::new(), None);
+    loop {
+        let query: Vec<_> = fixed.iter().cloned().chain(cursor).collect();
+        let url = format!("{path}?{}", query.join("&"));
+        let response = pool.get(url.trim_end_matches('?')).await?;
+        let is_success = response.status().is_success();
+        all += &format!("{:?}", response.headers());
+        let text = response.text().await?;
+        all += &text;
+        let body: Value = serde_json::from_str(&text).unwrap_or_default();
+        cursor = match (body["next_after"].as_str(), body["next_before"].as_u64()) {
+            (Some(after), _) => Some(format!("after={after}")),
+            (_, Some(before)) => Some(format!("before={before}")),
+            _ => return Ok((is_success, all)),
+        };
+    }
+}
+
+/// The whole history of the event stream, and the current state of its topics.
+async fn events(pool: &TestPool) -> Result<String> {
+    let topics = format!("pool,blocks,payouts,nodes,miner:{BOB}");
+    let path = format!("/api/v1/events?topics={topics}&last_event_id=1");
+    let mut response = pool.get(&path).await?.error_for_status()?;
+    let mut bytes = Vec::new();
+    loop {
+        let chunk = tokio::time::timeout(DEADLINE, response.chunk()).await??;
+        bytes.extend_from_slice(&chunk.context("the stream ended")?);
+        let text = String::from_utf8_lossy(&bytes);
+        let has = |name: &str| text.contains(&format!("event: {name}\n"));
+        let names = ["pool", "blocks", "payouts", "nodes", "miner"];
+        if names.into_iter().all(has) && text.ends_with("\n\n") {
+            return Ok(text.into_owned());
+        }
+    }
+}
+
+/// The endpoints that show Alice's address to a visitor who does not know it.
+async fn naming_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
+    let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;
+    let documented = document["paths"].as_object().context("paths")?.iter();
+    let documented = documented.map(|(template, item)| (template.as_str(), &item["get"]));
+    let documented = documented.filter(|(_, operation)| !operation.is_null());
+    let others = OTHER_PATHS.map(|template| (template, &Value::Null));
+    let mut found = BTreeSet::new();
+    for (template, operation) in documented.chain(others) {
+        let (mut text, mut has_data) = (String::new(), false);
+        if template == "/api/v1/events" {
+            (text, has_data) = (events(pool).await?, true);
+        } else {
+            for path in instances(template) {
+                let (is_success, pages) = pages(pool, &path, operation).await?;
+                has_data |= is_success;
+                text += &pages;
+            }
+        }
+        let needs_login = !operation["security"].is_null();
+        ensure!(
+            has_data || needs_login || WITHOUT_DATA.contains(&template),
+            "{template} was not checked, because it returned no data: {text}"
+        );
+        if text.contains(ALICE) {
+            found.insert(template.to_owned());
+        }
+    }
+    Ok(found)
+}
+
+#[tokio::test]
+async fn no_public_response_has_the_address_of_a_hidden_miner() -> Result<()> {
+    let pool = pool_with_alice_everywhere().await?;
+    let before = naming_alice(&pool).await?;
+    for endpoint in [
+        "blocks",
+        "blocks/{hash}/proof",
+        "blocks/{hash}/shares",
+        "bonuses/{day}",
+        "events",
+        "incidents",
+        "miners",
+        "miners/top",
+        "miners/{address}/payouts",
+        "payouts",
+        "payouts/{id}",
+        "pool",
+        "window/shares",
+    ] {
+        let template = format!("/api/v1/{endpoint}");
+        assert!(
+            before.contains(&template),
+            "{template} is not in {before:?}"
+        );
+    }
+    assert!(before.contains("/readyz"));
+    hide_alice(&pool).await?;
+    assert_eq!(naming_alice(&pool).await?, BTreeSet::new());
+    let payouts = pool.json("/api/v1/pool").await?["payouts"].take();
+    let redacted = "cannot pay [hidden]: see payee:[hidden], ([hidden]).";
+    assert_eq!(payouts["paused_reason"], redacted);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_hidden_miner_verifies_their_own_portion_and_the_other_rows_stay() -> Result<()> {
+    let pool = pool_with_alice_everywhere().await?;
+    let block = format!("/api/v1/blocks/{}", "06".repeat(32));
+    let paths = [
+        format!("{block}/proof?"),
+        format!("{block}/shares?"),
+        "/api/v1/window/shares?amount_atomic=1000000&".to_owned(),
+    ];
+    let mut rows = Vec::new();
+    for path in &paths {
+        rows.push(pool.json(&format!("{path}limit=9")).await?["items"].take());
+    }
+    hide_alice(&pool).await?;
+    for (path, rows) in paths.iter().zip(rows) {
+        let rows = rows.as_array().context("items")?.iter();
+        let (own, others): (Vec<_>, Vec<_>) = rows.partition(|row| row["miner"] == ALICE);
+        assert_eq!((own.len(), others.len()), (1, 2), "{path}");
+        for (query, wanted) in [
+            ("limit=2".to_owned(), json!(others)),
+            (format!("miner={ALICE}"), json!(own)),
+            ("miner=xet:nobody".to_owned(), json!([])),
+        ] {
+            let page = pool.json(&format!("{path}{query}")).await?;
+            assert_eq!(page["items"], wanted, "{path}{query}");
+            assert!(page["next_after"].is_null(), "{path}{query}");
+        }
+    }
+    let proof = pool.json(&format!("{block}/proof?miner={ALICE}")).await?;
+    let own = &proof["items"][0];
+    let shared = decimal(&proof["shared_atomic"])?;
+    let portion = shared * decimal(&own["weight"])? / decimal(&proof["weights_total"])?;
+    assert_eq!(decimal(&own["amount_atomic"])?, portion);
+
+    let payout = pool.json("/api/v1/payouts/1").await?;
+    assert_eq!(payout["payees"], 2);
+    assert_eq!(payout["debit_atomic"], "700000");
+    assert_eq!(payout["transfers"][0]["address"], BOB);
+    Ok(())
+}
