@@ -24,9 +24,11 @@ export function changePassword(password: string) {
   return doneOf(client.PUT(`${ACCOUNT}/password`, { body: { password } }));
 }
 
-/** Ends this session too. */
-export function secureAccount(password: string) {
-  return doneOf(client.POST(`${ACCOUNT}/secure`, { body: { password } }));
+/** Ends this session too. `remove` has the IDs of the recovery methods to remove. */
+export function secureAccount(password: string, remove: string[]) {
+  // Nodes of an older release reject unknown fields.
+  const body = { password, ...(remove.length > 0 && { remove }) };
+  return doneOf(client.POST(`${ACCOUNT}/secure`, { body }));
 }
 
 /** A secret for an authenticator app; nothing is stored before a code of it comes back. */

@@ -16,6 +16,7 @@ export type SettingsChange = Schemas["ChangeSettings"];
 export type NewToken = Schemas["MakeOwnToken"];
 export type MadeToken = Schemas["OwnTokenMade"];
 type Proof = Schemas["OpenSession"];
+type Signed = { text: string; signature: string };
 
 const OF_MINER = "/api/v1/miners/{address}";
 
@@ -158,5 +159,26 @@ export function revokeToken(address: string, id: string) {
 export function evictAccount(address: string) {
   return asOwner(address, (proof) =>
     doneOf(client.DELETE(`${OF_MINER}/account`, { params: { path: { address } }, ...proof })),
+  );
+}
+
+/** The message that names the address's payment destination, for its wallet to sign. */
+export function requestDestinationChallenge(address: string) {
+  return asOwner(address, (proof) => {
+    const params = { path: { address } };
+    return dataOf(client.POST(`${OF_MINER}/destination/challenge`, { params, ...proof }));
+  });
+}
+
+export function signDestination(address: string, body: Signed) {
+  return asOwner(address, (proof) => {
+    const params = { path: { address } };
+    return doneOf(client.PUT(`${OF_MINER}/destination/signature`, { params, ...proof, body }));
+  });
+}
+
+export function removeDestination(address: string) {
+  return asOwner(address, (proof) =>
+    doneOf(client.DELETE(`${OF_MINER}/destination`, { params: { path: { address } }, ...proof })),
   );
 }

@@ -19,6 +19,7 @@ export const settingsOf = (change: Partial<MinerSettings> = {}): MinerSettings =
   pool_payout_threshold_atomic: "50000000",
   scheme: null,
   schemes_offered: ["pplns", "solo"],
+  destination: null,
   is_hidden: false,
   is_owned_by_account: false,
   is_token_required: false,

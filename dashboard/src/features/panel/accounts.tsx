@@ -4,6 +4,7 @@ import { Link, useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
 import { columns, roles, accounts as words } from "@/lib/messages/panel";
+import { destinations } from "@/lib/messages/panel-gateways";
 import { State } from "@/ui/badge";
 import { SelectField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
@@ -11,6 +12,7 @@ import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Segmented } from "@/ui/segmented";
 import { When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
+import { Destination } from "./destination";
 import { Invitations } from "./invitations";
 import { Back, Fact, MinerLink, Options, Search, usePlace } from "./parts";
 import { List, Table } from "./table";
@@ -121,6 +123,11 @@ function Account({ name }: { name: string }) {
                   {
                     name: columns.state,
                     cell: (row) => (row.is_owned ? words.owned : words.followed),
+                  },
+                  {
+                    name: destinations.title,
+                    // Another account may own a tracked address and have set its destination.
+                    cell: (row) => row.is_owned && <Destination destination={row.destination} />,
                   },
                 ]}
               />

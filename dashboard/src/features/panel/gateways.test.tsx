@@ -20,9 +20,14 @@ const SALE = {
   approvals: [],
 };
 
-function show(open_sales: object[]) {
+function show(open_sales: object[], refunded_sales: object[] = []) {
   const asked = serve({
-    "/admin/v1/gateways": { gateways: [], open_sales, budget: { bought_atomic: "0" } },
+    "/admin/v1/gateways": {
+      gateways: [],
+      open_sales,
+      refunded_sales,
+      budget: { bought_atomic: "0" },
+    },
     "/admin/v1/sales": { items: [] },
     "POST /admin/v1/sales/resolve": { change: "gateway_changed" },
   });
@@ -61,6 +66,17 @@ test("an unknown sale shows its key and is returned only while it is unknown", a
   expect(asked.filter(({ method }) => method === "POST").map(({ body }) => body)).toEqual([
     { sale_id: 7, from: "unknown", to: "returned", reason: "not listed" },
   ]);
+});
+
+test("a refunded sale lists its unsettled amounts and has no button", async () => {
+  const refunds = [
+    { amount: "1.00", settled_at_ms: 5 },
+    { amount: "12.34", settled_at_ms: null },
+  ];
+  show([], [{ ...SALE, status: "paid", refunds }]);
+  const row = (await screen.findByText("12.34 USD")).closest("tr") as HTMLElement;
+  expect(within(row).queryByRole("button")).toBeNull();
+  screen.getByText(/raftpool gateway settle/);
 });
 
 test("the export joins all parts", async () => {

@@ -23,6 +23,12 @@ type Sale = Schemas["SaleDetail"];
 
 const paymentOf = ({ net, currency }: Sale) => formatMoney(net, currency);
 
+const unsettledRefunds = ({ refunds, currency }: Sale) =>
+  refunds
+    .filter(({ settled_at_ms }) => !settled_at_ms)
+    .map(({ amount }) => formatMoney(amount, currency))
+    .join(" + ");
+
 const COLUMNS: Column<Sale>[] = [
   { name: words.sale, cell: ({ id, provider }) => `${id} (${PROVIDERS[provider]})` },
   { name: columns.address, cell: ({ address }) => <MinerLink address={address} /> },
@@ -36,8 +42,9 @@ const COLUMNS: Column<Sale>[] = [
 export function Gateways() {
   const { data: status } = useRead("/gateways");
   if (!status?.gateways) return null;
-  const { gateways, open_sales, budget } = status;
-  if (gateways.length + open_sales.length === 0 && budget.bought_atomic === "0") return null;
+  const { gateways, open_sales, refunded_sales = [], budget } = status;
+  const rows = gateways.length + open_sales.length + refunded_sales.length;
+  if (rows === 0 && budget.bought_atomic === "0") return null;
   return (
     <>
       <Panel title={words.title}>
@@ -61,6 +68,15 @@ export function Gateways() {
           ]}
         />
       </Panel>
+      {refunded_sales.length > 0 && (
+        <Panel title={words.refunded} note={words.refundedNote} flush>
+          <Table
+            rows={refunded_sales}
+            keyOf={(sale) => sale.id}
+            columns={[...COLUMNS, { name: words.refunds, isNumber: true, cell: unsettledRefunds }]}
+          />
+        </Panel>
+      )}
       <History />
     </>
   );

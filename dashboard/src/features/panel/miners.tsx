@@ -5,6 +5,7 @@ import { checkAddress } from "@/lib/address";
 import { plainAmount } from "@/lib/amount";
 import { addresses } from "@/lib/messages";
 import { columns, settings, miners as words } from "@/lib/messages/panel";
+import { destinations } from "@/lib/messages/panel-gateways";
 import { topMiners } from "@/lib/messages/panel-miners";
 import { State, Tag } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";
@@ -15,6 +16,7 @@ import { When } from "@/ui/when";
 import { AccountList } from "./accounts";
 import { Bans } from "./bans";
 import { ChangeButton } from "./change";
+import { Destination } from "./destination";
 import { AdjustButton } from "./funds";
 import { HoldButton } from "./holds";
 import { Amount, Back, Fact, MinerLink, Options, Search, usePlace } from "./parts";
@@ -162,6 +164,9 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
         <Fact name={words.scheme}>
           {!preferences.own_scheme && <Tag>{words.poolDefault}</Tag>}{" "}
           {settings.schemes[preferences.scheme]}
+        </Fact>
+        <Fact name={destinations.title}>
+          <Destination destination={miner.destination} />
         </Fact>
       </dl>
     </Panel>

@@ -2,7 +2,8 @@
 
 import { useList, useRead } from "@/api/panel";
 import { poolNow } from "@/lib/clock";
-import { columns, tokens as words } from "@/lib/messages/panel";
+import { columns } from "@/lib/messages/panel";
+import { tokens as words } from "@/lib/messages/panel-miners";
 import { SPAN } from "@/lib/time";
 import { Tag } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";

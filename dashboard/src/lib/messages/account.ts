@@ -74,7 +74,8 @@ export const entry = {
   mailSent:
     "If this account has a verified email address, a reset link has been sent to it. The link can be used once.",
   reset: "Choose a new password",
-  resetEnds: "Resetting your password ends all sessions and revokes the account’s API tokens.",
+  resetEnds:
+    "Resetting your password ends all sessions and revokes the account’s API tokens. PayPal and Stripe payouts stop until your wallet signs again.",
   resetSubmit: "Set password",
   resetDone: "Your password has been reset.",
   noToken: "This link is incomplete. Copy the full link from the email, or request a new one.",
@@ -112,90 +113,6 @@ export const followed = {
   removeTitle: "Remove this address?",
   removeText: (address: string) =>
     `${address} will be removed from this account, and its workers from your groups. Its mining, balance and payouts are not affected.`,
-} as const;
-
-export const security = {
-  pending: {
-    title: "Pending changes",
-    text: "These changes take full effect after 48 hours. If you do not recognise one, secure your account below.",
-    effective: "takes full effect",
-    factors: "2FA methods",
-    kinds: {
-      wallet_added: "Wallet added",
-      wallet_removed: "Wallet removed",
-      contact_added: "Channel added",
-      contact_removed: "Channel removed",
-      factors_changed: "Changed",
-      payee_changed: "New commission address",
-      payout_method_changed: "New payout method",
-    },
-  },
-  secure: {
-    title: "Secure your account",
-    text: "Use this if someone else may have accessed your account. It ends all sessions, revokes all API tokens and links, and reverts all pending changes, including your own.",
-    begin: "Secure account",
-    submit: "Secure and log out",
-  },
-  password: {
-    title: "Password",
-    text: "Changing your password ends all other sessions on all devices.",
-    submit: "Change password",
-    done: "Password changed.",
-  },
-  totp: {
-    title: "Authenticator app",
-    text: "Two-factor authentication (2FA) with a code from your phone (TOTP), so that a stolen password is not enough to log in.",
-    on: "On",
-    off: "Off",
-    begin: "Set up app",
-    scan: "Scan this QR code with your authenticator app, or enter the key below manually.",
-    qr: "QR code for your authenticator app",
-    open: "Open in authenticator app",
-    copy: "Copy key",
-    code: "Code from the app",
-    submit: "Turn on",
-    remove: "Turn off",
-    removeTitle: "Turn off the authenticator app?",
-    removeText:
-      "Its codes will stop working. Unless you have a passkey, your account will be protected only by your password.",
-  },
-  passkeys: {
-    title: "Passkeys",
-    text: "Log in with your fingerprint, face or a security key. Once you add a passkey, your password alone is no longer enough to log in.",
-    impossible:
-      "To add a passkey, use a browser that supports passkeys and open this site by its host name.",
-    label: "Device name",
-    add: "Add passkey",
-    added: "Added",
-    unnamed: "Passkey",
-    remove: "Remove",
-    removeTitle: "Remove this passkey?",
-    removeText: (name: string) => `You will no longer be able to log in with “${name}”.`,
-  },
-  codes: {
-    title: "Recovery codes",
-    text: "Use a recovery code if you lose your phone or passkey. Each code works once.",
-    none: "You receive recovery codes when you set up 2FA.",
-    left: (count: number) => `${count} ${count === 1 ? "code" : "codes"} left`,
-    replace: "Generate new codes",
-    replaceTitle: "Generate new recovery codes?",
-    replaceText: "Your current codes will stop working.",
-    made: "Your recovery codes",
-    once: "These codes are shown only once. Store them separately from your phone: resetting your password does not bypass 2FA.",
-    copy: "Copy codes",
-    save: "Download",
-    done: "I have saved them",
-  },
-  sessions: {
-    title: "Sessions",
-    text: "Devices that are logged in to this account. If you do not recognise one, secure your account below.",
-    current: "This browser",
-    panel: "Admin panel",
-    began: "Started",
-    ends: "expires",
-    end: "End",
-    endOthers: "End all other sessions",
-  },
 } as const;
 
 export const access = {

@@ -2,10 +2,12 @@
 // index.ts or from a single file.
 
 export * from "./account";
+export * from "./account-security";
 export * from "./blocks";
 export * from "./calculator";
 export * from "./charts";
 export * from "./common";
+export * from "./destination";
 export * from "./fiat";
 export * from "./funds";
 export * from "./groups";

@@ -6,7 +6,7 @@ export const gateways = {
     `${provider} is ${isPaused ? "paused" : isOffered ? "running" : "not offered"}`,
   pause: (provider: string) => ({
     label: `Pause ${provider}`,
-    text: "No sales are sent until you resume it. Payments that were already sent are still tracked.",
+    text: `Pauses ${provider} for every coin. Resume it for each coin separately. Payments that were already sent are still tracked.`,
   }),
   resume: (provider: string) => ({ label: `Resume ${provider}` }),
   reconciled: "Last reconciliation:",
@@ -19,6 +19,10 @@ export const gateways = {
   bought: "Bought and not withdrawn",
   open: "Open sales",
   noOpen: "No open sales.",
+  refunded: "Refunded sales",
+  refundedNote:
+    "These payments came back after they were paid. The miner is credited only when you run “raftpool gateway settle” on a node.",
+  refunds: "Unsettled refunds",
   history: "Sales",
   noHistory: "No sales yet.",
   sale: "Sale",
@@ -57,4 +61,13 @@ export const gateways = {
   }),
   month: "Month (UTC)",
   export: "Export CSV",
+} as const;
+
+export const destinations = {
+  title: "Payment destination",
+  wallet: "Wallet",
+  unreadable: "(this node cannot decrypt the account)",
+  unsigned: "Awaiting the wallet’s signature",
+  pending: "Takes effect",
+  active: "Active",
 } as const;

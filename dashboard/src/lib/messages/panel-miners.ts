@@ -1,4 +1,4 @@
-// The admin panel's bans, workers and top miners.
+// The admin panel's bans, workers, tokens and top miners.
 
 export const bans = {
   title: "Bans",
@@ -35,6 +35,36 @@ export const workers = {
     ids.length === 1
       ? `Connections to node ${ids[0]} are not shown: it is unreachable or runs an older version.`
       : `Connections to nodes ${ids.join(", ")} are not shown: they are unreachable or run an older version.`,
+};
+
+export const tokens = {
+  title: "Tokens",
+  rules: "Addresses with tokens",
+  none: "No tokens.",
+  token: "Token",
+  label: "Label",
+  required: "Token required for mining",
+  optional: "No token required for mining",
+  require: {
+    label: "Require a token",
+    text: "Workers that mine to this address without a token are disconnected.",
+  },
+  waive: { label: "Make token optional", text: "Anyone can mine to this address again." },
+  make: "Create token",
+  workerHint: "Leave empty to allow all workers.",
+  days: "Valid for (days)",
+  daysHint: "Leave empty to keep it valid until revoked.",
+  shownOnce: "Copy the token now. It cannot be shown again.",
+  copy: "Copy token",
+  revoke: {
+    label: "Revoke",
+    title: "Revoke token",
+    text: "Workers that use this token are disconnected.",
+  },
+  anyWorker: "Any",
+  never: "Never",
+  expired: "Expired",
+  restored: "Restored from a backup",
 };
 
 export const topMiners = {

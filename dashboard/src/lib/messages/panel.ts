@@ -13,7 +13,7 @@ export const frame = {
   noMajority:
     "The admin panel requires a majority of the nodes to be available. Run “raftpool cluster status” on a node to diagnose the problem.",
   noSecondFactor:
-    "This account is protected only by a password. Set up two-factor authentication (2FA) on the public site under Account, Security.",
+    "This account is protected only by a password. Set up two-factor authentication (2FA) on the public site under Account, Security. Where 2FA is required, a first method counts after 48 hours, or once “raftpool account role” confirms it.",
   unknown: "Section not found.",
   search: "Search",
   cancel: "Cancel",
@@ -153,6 +153,7 @@ export const payouts = {
     fee_too_high: "Fee too high",
     pool_itself: "Pool’s own address",
     no_room: "Payout is full",
+    gateway: "Paid through a gateway",
     not_planned: "Not planned",
   },
   holds: "Holds",
@@ -190,36 +191,6 @@ export const miners = {
   accounts: "Accounts with this address",
 };
 
-export const tokens = {
-  title: "Tokens",
-  rules: "Addresses with tokens",
-  none: "No tokens.",
-  token: "Token",
-  label: "Label",
-  required: "Token required for mining",
-  optional: "No token required for mining",
-  require: {
-    label: "Require a token",
-    text: "Workers that mine to this address without a token are disconnected.",
-  },
-  waive: { label: "Make token optional", text: "Anyone can mine to this address again." },
-  make: "Create token",
-  workerHint: "Leave empty to allow all workers.",
-  days: "Valid for (days)",
-  daysHint: "Leave empty to keep it valid until revoked.",
-  shownOnce: "Copy the token now. It cannot be shown again.",
-  copy: "Copy token",
-  revoke: {
-    label: "Revoke",
-    title: "Revoke token",
-    text: "Workers that use this token are disconnected.",
-  },
-  anyWorker: "Any",
-  never: "Never",
-  expired: "Expired",
-  restored: "Restored from a backup",
-};
-
 export const accounts = {
   title: "Accounts",
   one: "Account",
@@ -255,11 +226,11 @@ export const accounts = {
   ownersOnly: "Only an owner can change an operator’s account.",
   setRole: {
     label: "Change role",
-    text: "Viewers have read-only access. Support can hold addresses, ban workers, suspend accounts and pause payouts. Cashiers can approve and resume payouts. Owners can change settings, move funds and assign roles.",
+    text: "Viewers have read-only access. Support can hold addresses, ban workers, suspend accounts and pause payouts. Cashiers can approve and resume payouts. Owners can change settings, move funds and assign roles. While two approvals are required, a new cashier or owner can approve only after “raftpool account role” confirms the role on the command line.",
   },
   suspend: {
     label: "Suspend",
-    text: "The user can no longer log in. Mining and payouts for their addresses continue.",
+    text: "The user can no longer log in. Mining and on-chain payouts continue. Sales stop until the wallet signs the destination again.",
   },
   resume: { label: "Reactivate" },
   approve: { label: "Approve", text: "The user will be able to log in." },
@@ -495,6 +466,7 @@ export const audit = {
     role_set: "Role changed",
     factors_removed: "2FA reset",
     password_set: "Password set",
+    payee_confirmed: "Commission address confirmed",
     factors_changed: "2FA methods changed",
   },
 };

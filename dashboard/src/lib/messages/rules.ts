@@ -47,7 +47,7 @@ export const rules = {
   orphan: (heights: string) =>
     `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss. A block is marked as orphaned only when two daemons agree.`,
   proof:
-    "Yes. Each block has a proof that lists every miner’s weight and reward, and each miner has an itemised statement. You can also export the full journal and check the totals. See the API page.",
+    "Yes. Each block has a proof that lists the miners’ weights and rewards, and each miner has an itemised statement. Hidden miners are not listed, but can request their own row. You can also export the full journal and check the totals. See the API page.",
   nodeDies:
     "Your miner reconnects to another node within seconds. It keeps its difficulty and reputation, and is not penalised. Configure your miner with the addresses of two nodes. This site gets its data from another node automatically. If you cannot reload it, open it on another node.",
   lostShare:

@@ -27,21 +27,23 @@ export const sales = {
   maximum: "Maximum sale",
   dailyLimit: "Daily limit for all miners",
   howItWorks:
-    "Whenever your balance reaches the minimum, the pool buys it at the price and on the terms of that moment, less the spread and the fee. A new account takes effect after 48 hours.",
+    "Whenever your balance reaches the minimum, the pool buys it at the price and on the terms of that moment, less the spread and the fee. A new account requires your wallet’s signature and takes effect after 48 hours.",
   pending: (time: string) =>
     `This payout method takes effect on ${time}. Until then, payouts go to your wallet.`,
   due: (coins: string, payment: string) =>
     `A sale is due: ${coins} for about ${payment}. It waits if the provider is unavailable.`,
   insteadOfWaiting:
-    "If you prefer not to wait, switch to your wallet: your balance then joins the pool’s on-chain payouts. Switching back takes 48 hours.",
+    "If you prefer not to wait, switch to your wallet: your balance then joins the pool’s on-chain payouts. Switching back requires a signature and takes 48 hours.",
   obstacles: /* @__PURE__ */ byCode({
     no_destination: "Payouts go to your wallet.",
     not_offered: "The pool no longer offers this method, so payouts go to your wallet.",
     paused: "Payments through this gateway are paused. Your balance is kept until they resume.",
     held: "The operator has put payouts to this address on hold.",
     open: "A sale is in progress.",
-    waiting: "The last sale was returned. The next one follows 24 hours after it.",
-    no_price: "The pool has no current price, so nothing is sold for now.",
+    waiting:
+      "Sales wait for 24 hours after a returned sale, and for 48 hours after the pool’s terms become less favourable.",
+    no_price:
+      "The pool has no current price, so nothing is sold for now. After a day without a price, your balance is paid to your wallet.",
     daily_limit: "The pool’s daily limit has been reached. Sales continue after midnight UTC.",
     below_minimum: "Your balance is sold once it reaches the minimum.",
   }),
@@ -73,5 +75,10 @@ export const sales = {
     paidAt: "Payment date",
     gross: "Value after spread",
     reference: "Provider’s reference",
+    refunds: "Refunds",
+    refundPending: (payment: string) => `${payment}, awaiting the operator’s review`,
+    refundCredited: (payment: string, coins: string) =>
+      `${payment}, credited to your balance as ${coins}`,
+    refundSettled: (payment: string) => `${payment}, settled without a credit`,
   },
 } as const;

@@ -69,9 +69,9 @@ export const settings = {
     title: "Public lists",
     text: "Anyone who knows your address can view this page, as on any pool without accounts.",
     label: "Hide this address from public lists",
-    hint: "The address is hidden from miner lists, found blocks and live updates.",
+    hint: "The address is hidden from miner lists, found blocks, reward proofs, payout lists and live updates.",
     stays:
-      "Block reward proofs and payout lists remain public so that anyone can audit the ledger. This page remains visible to anyone who knows the address.",
+      "Anyone who knows the address can still open this page and verify its part of a block. A public blockchain may show its payouts.",
   },
   required: {
     title: "Mining access",

@@ -1,6 +1,6 @@
 import { Download } from "lucide-react";
 import { download } from "@/lib/download";
-import { security } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { Button } from "../button";
 import { CopyButton } from "../copy";
 import { Dialog } from "../dialog";

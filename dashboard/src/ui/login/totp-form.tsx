@@ -1,6 +1,6 @@
 import { useState } from "react";
 import type { Action } from "@/api/action";
-import { security } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { withoutBlanks } from "@/lib/typed";
 import { CopyLine } from "../copy";
 import { TextField } from "../field";

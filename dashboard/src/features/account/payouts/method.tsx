@@ -1,5 +1,6 @@
 // An address's payout method, and the form that changes it below the terms that it accepts.
 
+import { useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import {
   chooseGateway,
@@ -9,6 +10,7 @@ import {
   type Terms,
 } from "@/api/account-sales";
 import { useAction } from "@/api/action";
+import { requestDestinationChallenge, signDestination } from "@/api/ownership";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { sales as words } from "@/lib/messages/sales";
@@ -20,6 +22,7 @@ import { Button } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
 import { Form, Note, Problem } from "@/ui/form";
 import { Panel } from "@/ui/panel";
+import { UnsignedDestination } from "@/ui/signing/destination";
 import { Facts, Verbatim } from "./facts";
 import { readOnboarding, storeOnboarding } from "./onboarding";
 
@@ -27,6 +30,7 @@ type Props = { method: PayoutMethod; terms: Terms | null };
 
 export function MethodPanel({ method, terms }: Props) {
   const { address, provider, destination } = method;
+  const queryClient = useQueryClient();
   const current = provider ?? "wallet";
   const [chosen, choose] = useState(readOnboarding()?.address === address ? "stripe" : current);
   const choices = new Set([...(terms?.providers ?? []), ...(provider ? [provider] : [])]);
@@ -42,7 +46,15 @@ export function MethodPanel({ method, terms }: Props) {
               [words.destination, destination && <Verbatim>{destination}</Verbatim>],
             ]}
           />
-          <Note>{statusOf({ method, terms })}</Note>
+          {method.awaits_signature ? (
+            <UnsignedDestination
+              request={() => requestDestinationChallenge(address)}
+              sign={(signed) => signDestination(address, signed)}
+              reload={() => queryClient.invalidateQueries({ queryKey: ["account"] })}
+            />
+          ) : (
+            <Note>{statusOf({ method, terms })}</Note>
+          )}
           {dependsOnGateway(method) && <Note>{words.insteadOfWaiting}</Note>}
         </div>
         <div className="flex min-w-0 flex-col gap-3.5">
@@ -83,7 +95,8 @@ function statusOf({ method, terms }: Props): string {
 }
 
 /** A due sale counts too, because only the leader knows whether the provider is reachable. */
-function dependsOnGateway({ quote, obstacle }: PayoutMethod): boolean {
+function dependsOnGateway({ quote, obstacle, awaits_signature }: PayoutMethod): boolean {
+  if (awaits_signature) return false;
   return Boolean(quote) || ["paused", "no_price", "daily_limit"].includes(obstacle ?? "");
 }
 

@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { sales as words } from "@/lib/messages/sales";
-import { OWNED } from "@/testing/owner";
+import { OF_OWNED, OWNED } from "@/testing/owner";
 import { type Answers, problem, renderPage, serve } from "@/testing/render";
 import { readOnboarding, storeOnboarding } from "./onboarding";
 import PayoutsPage from "./page";
@@ -61,6 +61,26 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
   expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
 });
 
+test("an unsigned destination shows no start date until its message is signed", async () => {
+  const text = "Sign in at pool.example to send your payouts to PayPal a@b.org.";
+  const signature = "0123456789abcdef".repeat(8);
+  const method = { provider: "paypal", effective_at_ms: 1e12, awaits_signature: true };
+  const sent = show(method, TERMS, {
+    [`POST ${OF_OWNED}/destination/challenge`]: { text, expires_at_ms: Date.now() + 600_000 },
+    [`PUT ${OF_OWNED}/destination/signature`]: () =>
+      Object.assign(method, { awaits_signature: false }),
+  });
+  fireEvent.click(await screen.findByText("Review and sign"));
+  expect(screen.queryByText(/^This payout method takes effect/)).toBeNull();
+  fireEvent.click(screen.getByText("Get message to sign"));
+  await screen.findByText(text);
+  fireEvent.change(screen.getByLabelText("Signature"), { target: { value: signature } });
+  fireEvent.click(screen.getByText("Confirm destination"));
+  await screen.findByText(/^This payout method takes effect/);
+  expect(screen.queryByText("Review and sign")).toBeNull();
+  expect(sent().map(({ body }) => body)).toEqual([null, { text, signature }]);
+});
+
 test.each(["no_price", "paused"] as const)(
   "the page explains %s and offers the wallet",
   async (obstacle) => {
@@ -85,25 +105,28 @@ test("after Stripe's form, the ticket is kept until the account is accepted", as
   expect(sent()[1]?.body).toEqual({ provider: "stripe", ticket: "ab" });
 });
 
+const SALE = {
+  id: 7,
+  address: OWNED,
+  provider: "paypal",
+  status: "paid",
+  amount_atomic: "200000001",
+  currency: "JPY",
+  price_nano: "5000000000000",
+  spread_bps: 200,
+  gross: "9800",
+  fee: "123",
+  net: "9677",
+  reserved_at_ms: 1e12,
+  provider_id: "<b>P-1</b>",
+  reason: "",
+  refunds: [],
+};
+
 test("a receipt in yen has no decimals", async () => {
-  const sale = {
-    id: 7,
-    address: OWNED,
-    provider: "paypal",
-    status: "paid",
-    amount_atomic: "200000001",
-    currency: "JPY",
-    price_nano: "5000000000000",
-    spread_bps: 200,
-    gross: "9800",
-    fee: "123",
-    net: "9677",
-    reserved_at_ms: 1e12,
-    provider_id: "<b>P-1</b>",
-    reason: "",
-  };
-  show({}, null, { [`${API}/sales/7`]: sale }, "/?sale=7");
+  show({}, null, { [`${API}/sales/7`]: SALE }, "/?sale=7");
   await screen.findByText(words.states.paid);
+  expect(screen.queryByText(words.receipt.refunds)).toBeNull();
   const names = [words.sold, words.price("XEL"), words.fee, words.net, words.receipt.reference];
   expect(names.map(fact)).toEqual([
     "2.00000001 XEL",
@@ -111,5 +134,20 @@ test("a receipt in yen has no decimals", async () => {
     "123 JPY",
     "9,677 JPY",
     "<b>P-1</b>",
+  ]);
+});
+
+test("a receipt shows the outcome of each refund", async () => {
+  const refunds = [
+    { amount: "100", settled_at_ms: 2e12, credited_atomic: "50000000" },
+    { amount: "200", settled_at_ms: 2e12, credited_atomic: "0" },
+    { amount: "300", settled_at_ms: null, credited_atomic: "0" },
+  ];
+  show({}, null, { [`${API}/sales/7`]: { ...SALE, refunds } }, "/?sale=7");
+  await screen.findByText(words.states.paid);
+  expect(fact(words.receipt.refunds)?.split("\n")).toEqual([
+    "100 JPY, credited to your balance as 0.50 XEL",
+    "200 JPY, settled without a credit",
+    "300 JPY, awaiting the operator’s review",
   ]);
 });

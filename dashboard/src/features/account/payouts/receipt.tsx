@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { Printer } from "lucide-react";
 import { type Sale, saleQuery } from "@/api/account-sales";
+import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { sales as words } from "@/lib/messages/sales";
 import { formatBasisPoints } from "@/lib/number";
@@ -59,5 +60,16 @@ function factsOf(sale: Sale): Fact[] {
     [words.net, <b key="net">{formatMoney(sale.net, currency)}</b>],
     [words.provider, PROVIDERS[sale.provider]],
     [words.receipt.reference, verbatim(provider_id)],
+    [words.receipt.refunds, sale.refunds?.length > 0 && <Refunds key="refunds" sale={sale} />],
   ];
+}
+
+function Refunds({ sale: { refunds, currency } }: { sale: Sale }) {
+  const lines = refunds.map(({ amount, settled_at_ms, credited_atomic }) => {
+    const payment = formatMoney(amount, currency);
+    if (!settled_at_ms) return words.receipt.refundPending(payment);
+    if (BigInt(credited_atomic) === 0n) return words.receipt.refundSettled(payment);
+    return words.receipt.refundCredited(payment, `${formatAmount(credited_atomic)} ${coin.symbol}`);
+  });
+  return <span className="whitespace-pre-line">{lines.join("\n")}</span>;
 }

@@ -1,5 +1,5 @@
 import { replaceRecoveryCodes, type Security } from "@/api/account-security";
-import { security as allWords } from "@/lib/messages/account";
+import { security as allWords } from "@/lib/messages/account-security";
 import { State } from "@/ui/badge";
 import { Section } from "@/ui/section";
 import { ConfirmedButton } from "../confirmed-button";

@@ -25,7 +25,7 @@ export default function SecurityPage() {
             <PasskeysSection passkeys={security.passkeys} onCodes={setCodes} />
             <CodesSection security={security} onCodes={setCodes} />
             <SessionsSection sessions={security.sessions} />
-            <SecureSection />
+            <SecureSection methods={security.recovery_methods ?? []} />
           </>
         )}
       </Loaded>

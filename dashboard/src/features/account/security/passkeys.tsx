@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { addPasskey, removePasskey, type Security } from "@/api/account-security";
 import { useAction } from "@/api/action";
-import { security } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { canUsePasskeys } from "@/lib/passkey";
 import { textWords } from "@/lib/text-words";
 import { trimmed } from "@/lib/typed";

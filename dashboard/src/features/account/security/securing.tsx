@@ -1,9 +1,11 @@
 import { use, useState } from "react";
 import { type Security, secureAccount } from "@/api/account-security";
 import { useAction } from "@/api/action";
-import { entry, security } from "@/lib/messages/account";
+import { entry } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
+import { CheckField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { NewPasswordField } from "@/ui/login/fields";
 import { Section } from "@/ui/section";
@@ -37,12 +39,16 @@ export function PendingSection({ pending }: { pending: Security["pending"] }) {
   );
 }
 
-export function SecureSection() {
+export function SecureSection({ methods }: { methods: Security["recovery_methods"] }) {
   const words = security.secure;
   const leave = use(LeaveContext);
   const [password, setPassword] = useState<string | null>(null);
+  const [selected, select] = useState<Record<string, boolean>>({});
   const hint = usePasswordHint();
-  const action = useAction(secureAccount, { onDone: () => leave("secured") });
+  const remove = methods.map(({ id }) => id).filter((id) => selected[id]);
+  const action = useAction((next: string) => secureAccount(next, remove), {
+    onDone: () => leave("secured"),
+  });
   return (
     <Section title={words.title} text={words.text}>
       {password === null ? (
@@ -55,6 +61,22 @@ export function SecureSection() {
           onSubmit={() => action.run(password)}
           className="max-w-[26rem]"
         >
+          <p className="text-sm">{words.reverts}</p>
+          {methods.length > 0 && (
+            <fieldset className="flex min-w-0 flex-col gap-1 [overflow-wrap:anywhere]">
+              <legend className="font-medium">{words.methods}</legend>
+              <p className="text-sm text-muted">{words.methodsText}</p>
+              {methods.map(({ id, name }) => (
+                <CheckField
+                  key={id}
+                  label={words.remove(name ?? id)}
+                  isOn={selected[id] ?? false}
+                  onChange={(isOn) => select({ ...selected, [id]: isOn })}
+                />
+              ))}
+            </fieldset>
+          )}
+          <p className="text-sm text-muted">{words.removed}</p>
           <NewPasswordField
             label={entry.newPassword}
             hint={hint}

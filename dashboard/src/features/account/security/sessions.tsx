@@ -1,7 +1,7 @@
 import { endOtherSessions, endSession, type Security } from "@/api/account-security";
 import { useAction } from "@/api/action";
 import { common } from "@/lib/messages";
-import { security } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { Form } from "@/ui/form";

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { offerTotp, removeTotp, setTotp } from "@/api/account-security";
 import { useAction } from "@/api/action";
-import { security } from "@/lib/messages/account";
+import { security } from "@/lib/messages/account-security";
 import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";

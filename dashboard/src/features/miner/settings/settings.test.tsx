@@ -132,7 +132,7 @@ test("a scheme of one's own is chosen among those offered, and given up again", 
 test("hiding says what stays public", async () => {
   const { changes } = showOwned();
   const hidden = await sectionOf("Public lists");
-  expect(hidden.getByText(/proofs and payout lists remain public/)).toBeTruthy();
+  expect(hidden.getByText(/knows the address can still open this page/)).toBeTruthy();
   const toggle = hidden.getByRole("switch");
   fireEvent.click(toggle);
   expect(await hidden.findByText("Saved.")).toBeTruthy();

@@ -6,6 +6,7 @@ import { endSession, type SessionState, useSessionState } from "@/api/session";
 import { adapter } from "@/lib/coin";
 import { preloadable } from "@/lib/preload";
 import { Loaded } from "@/ui/panel";
+import { DestinationSection } from "./destination";
 import { HiddenSection } from "./hidden";
 import { LabelsSection } from "./labels";
 import { OwningAccountSection } from "./owning-account";
@@ -86,6 +87,9 @@ function Settings({
     <Loaded query={query} skeleton={<SettingsSkeleton />}>
       {(settings) => (
         <>
+          {settings.destination && (
+            <DestinationSection address={address} destination={settings.destination} />
+          )}
           <ReferralSection address={address} />
           <ThresholdSection address={address} settings={settings} />
           <SchemeSection address={address} settings={settings} />

@@ -3,10 +3,12 @@
 import type { Differences, None } from "../../translation";
 
 export * from "./account";
+export * from "./account-security";
 export * from "./blocks";
 export * from "./calculator";
 export * from "./charts";
 export * from "./common";
+export * from "./destination";
 export * from "./fiat";
 export * from "./funds";
 export * from "./groups";

@@ -67,7 +67,8 @@ export const entry = {
   sendMail: "发送重置链接",
   mailSent: "如果此账户有已验证的邮箱，重置链接已发送至该邮箱。链接只能使用一次。",
   reset: "设置新密码",
-  resetEnds: "重置密码会结束所有会话，并撤销账户的 API 令牌。",
+  resetEnds:
+    "重置密码会结束所有会话，并撤销账户的 API 令牌。PayPal 和 Stripe 支付将暂停，直到您的钱包重新签名。",
   resetSubmit: "设置密码",
   resetDone: "密码已重置。",
   noToken: "链接不完整。请从邮件中复制完整链接，或重新获取。",
@@ -106,88 +107,6 @@ export const followed = {
   removeText: (address) =>
     `${address} 将从此账户中移除，其矿机也会移出您的分组。挖矿、余额和支付不受影响。`,
 } satisfies Translation<typeof english.followed>;
-
-export const security = {
-  pending: {
-    title: "待生效的更改",
-    text: "这些更改将在 48 小时后完全生效。如有非本人操作，请在下方保护账户。",
-    effective: "完全生效时间：",
-    factors: "2FA 方式",
-    kinds: {
-      wallet_added: "已添加钱包",
-      wallet_removed: "已移除钱包",
-      contact_added: "已添加渠道",
-      contact_removed: "已移除渠道",
-      factors_changed: "已更改",
-      payee_changed: "新的佣金地址",
-      payout_method_changed: "新的收款方式",
-    },
-  },
-  secure: {
-    title: "保护您的账户",
-    text: "怀疑他人访问过您的账户时，请使用此功能。它会结束所有会话，撤销所有 API 令牌和链接，并撤回所有待生效的更改（包括您本人的）。",
-    begin: "保护账户",
-    submit: "保护并退出登录",
-  },
-  password: {
-    title: "密码",
-    text: "修改密码会结束所有设备上的其他会话。",
-    submit: "修改密码",
-    done: "密码已修改。",
-  },
-  totp: {
-    title: "身份验证器",
-    text: "使用手机上的动态验证码（TOTP）进行双重验证（2FA），他人仅凭盗取的密码无法登录。",
-    on: "已开启",
-    off: "未开启",
-    begin: "设置验证器",
-    scan: "请用身份验证器扫描此二维码，或手动输入下方的密钥。",
-    qr: "身份验证器二维码",
-    open: "在身份验证器中打开",
-    copy: "复制密钥",
-    code: "验证器中的验证码",
-    submit: "开启",
-    remove: "关闭",
-    removeTitle: "关闭身份验证器？",
-    removeText: "其验证码将失效。如果没有通行密钥，您的账户将仅受密码保护。",
-  },
-  passkeys: {
-    title: "通行密钥",
-    text: "使用指纹、面容或安全密钥登录。添加通行密钥后，仅凭密码将无法登录。",
-    impossible: "如需添加通行密钥，请使用支持通行密钥的浏览器，并通过域名访问本站。",
-    label: "设备名称",
-    add: "添加通行密钥",
-    added: "添加于",
-    unnamed: "通行密钥",
-    remove: "移除",
-    removeTitle: "移除此通行密钥？",
-    removeText: (name) => `您将无法再使用“${name}”登录。`,
-  },
-  codes: {
-    title: "恢复码",
-    text: "丢失手机或通行密钥时可使用恢复码。每个恢复码只能使用一次。",
-    none: "设置 2FA 时您会获得恢复码。",
-    left: (count) => `剩余 ${count} 个恢复码`,
-    replace: "生成新恢复码",
-    replaceTitle: "生成新的恢复码？",
-    replaceText: "现有恢复码将失效。",
-    made: "您的恢复码",
-    once: "恢复码只显示一次。请与手机分开保管：重置密码不能绕过 2FA。",
-    copy: "复制恢复码",
-    save: "下载",
-    done: "我已保存",
-  },
-  sessions: {
-    title: "会话",
-    text: "已登录此账户的设备。如有陌生设备，请在下方保护账户。",
-    current: "当前浏览器",
-    panel: "管理后台",
-    began: "开始于",
-    ends: "到期时间：",
-    end: "结束",
-    endOthers: "结束其他所有会话",
-  },
-} satisfies Translation<typeof english.security>;
 
 export const access = {
   tokens: {

@@ -26,19 +26,20 @@ export const sales = {
   maximum: "单笔最高金额",
   dailyLimit: "全体矿工每日限额",
   howItWorks:
-    "每当余额达到最低金额，矿池会按当时的价格和条款买入，并扣除价差和手续费。新的收款账户在 48 小时后生效。",
+    "每当余额达到最低金额，矿池会按当时的价格和条款买入，并扣除价差和手续费。新的收款账户需要钱包签名，并在 48 小时后生效。",
   pending: (time) => `此收款方式将于 ${time} 生效。在此之前，款项仍支付到你的钱包。`,
   due: (coins, payment) =>
     `即将出售：${coins}，约可获得 ${payment}。如果支付服务商不可用，出售将顺延。`,
-  insteadOfWaiting: "如果不想等待，可改用钱包，余额将纳入矿池的链上支付。改回此方式需要 48 小时。",
+  insteadOfWaiting:
+    "如果不想等待，可改用钱包，余额将纳入矿池的链上支付。改回此方式需要签名并等待 48 小时。",
   obstacles: {
     no_destination: "款项支付到你的钱包。",
     not_offered: "矿池已不再提供此方式，款项将支付到你的钱包。",
     paused: "通过此服务商的支付已暂停。余额会保留到恢复为止。",
     held: "运营方已暂缓此地址的支付。",
     open: "有一笔出售正在处理中。",
-    waiting: "上一笔出售已退回，24 小时后再次出售。",
-    no_price: "矿池暂无最新价格，暂不出售。",
+    waiting: "出售被退回后需等待 24 小时；矿池条款变得不利后需等待 48 小时。",
+    no_price: "矿池暂无最新价格，暂不出售。若持续一天没有价格，余额将支付到你的钱包。",
     daily_limit: "已达到矿池每日限额，UTC 午夜后继续出售。",
     below_minimum: "余额达到最低金额后即会出售。",
   },
@@ -70,5 +71,9 @@ export const sales = {
     paidAt: "支付时间",
     gross: "扣除价差后的金额",
     reference: "服务商交易号",
+    refunds: "退款",
+    refundPending: (payment) => `${payment}，等待运营方处理`,
+    refundCredited: (payment, coins) => `${payment}，已向余额计入 ${coins}`,
+    refundSettled: (payment) => `${payment}，已结清，未计入余额`,
   },
 } satisfies Translation<typeof english.sales>;

@@ -1,0 +1,31 @@
+import { fireEvent, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { renderPage, serve } from "@/testing/render";
+import { SecureSection } from "./securing";
+
+afterEach(() => vi.unstubAllGlobals());
+
+const PASSWORD = "kettle marble orbit seventeen";
+
+test.each([
+  [[], {}],
+  [["a@b.org"], { remove: ["c1"] }],
+  [["a@b.org", "xet:alice", "a@b.org"], { remove: ["xet:alice"] }],
+])("securing after toggling %j sends %j", async (toggled, removal) => {
+  const requests = serve({ "POST /api/v1/account/secure": {} });
+  const posted = () => requests.filter(({ method }) => method === "POST");
+  renderPage(
+    <SecureSection
+      methods={[
+        { kind: "wallet", id: "xet:alice", name: "xet:alice" },
+        { kind: "email", id: "c1", name: "a@b.org" },
+      ]}
+    />,
+  );
+  fireEvent.click(await screen.findByText("Secure account"));
+  for (const name of toggled) fireEvent.click(screen.getByLabelText(`Remove ${name}`));
+  fireEvent.change(screen.getByLabelText("New password"), { target: { value: PASSWORD } });
+  fireEvent.click(screen.getByText("Secure and log out"));
+  await waitFor(() => expect(posted()).toHaveLength(1));
+  expect(posted()[0]?.body).toEqual({ password: PASSWORD, ...removal });
+});

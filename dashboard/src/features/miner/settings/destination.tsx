@@ -1,0 +1,60 @@
+import { useQueryClient } from "@tanstack/react-query";
+import {
+  type MinerSettings,
+  removeDestination,
+  requestDestinationChallenge,
+  settingsQuery,
+  signDestination,
+} from "@/api/ownership";
+import { destination as words } from "@/lib/messages/destination";
+import { PROVIDERS } from "@/lib/sale";
+import { formatAbsolute } from "@/lib/time";
+import { State } from "@/ui/badge";
+import { Button } from "@/ui/button";
+import { Problem } from "@/ui/form";
+import { Section } from "@/ui/section";
+import { UnsignedDestination } from "@/ui/signing/destination";
+import { useChange } from "./change";
+import { ChangeNote } from "./change-note";
+
+type Props = { address: string; destination: NonNullable<MinerSettings["destination"]> };
+
+/** The PayPal or Stripe account that is paid instead of the wallet. */
+export function DestinationSection({ address, destination }: Props) {
+  const { provider, account, awaits_signature, effective_at_ms } = destination;
+  const queryClient = useQueryClient();
+  const { queryKey } = settingsQuery(address);
+  const removal = useChange(address, (_: null) => removeDestination(address));
+  return (
+    <Section title={words.title} text={words.text}>
+      <div className="flex flex-col gap-3">
+        <p className="[overflow-wrap:anywhere]">
+          {PROVIDERS[provider]}{" "}
+          {account ? (
+            <bdi translate="no" className="font-medium">
+              {account}
+            </bdi>
+          ) : (
+            words.unreadable
+          )}
+        </p>
+        {awaits_signature ? (
+          <UnsignedDestination
+            request={() => requestDestinationChallenge(address)}
+            sign={(signed) => signDestination(address, signed)}
+            reload={() => queryClient.invalidateQueries({ queryKey })}
+          />
+        ) : (
+          <State tone={effective_at_ms ? "busy" : "good"} className="!whitespace-normal">
+            {effective_at_ms ? words.pending(formatAbsolute(effective_at_ms)) : words.active}
+          </State>
+        )}
+        <Button className="self-start" onClick={() => removal.send(null)}>
+          {words.remove}
+        </Button>
+        <Problem>{removal.error}</Problem>
+        <ChangeNote change={removal} />
+      </div>
+    </Section>
+  );
+}

@@ -1,0 +1,21 @@
+import { render } from "@testing-library/react";
+import { expect, test } from "vitest";
+import { Destination } from "./destination";
+
+const PAYPAL = {
+  provider: "paypal",
+  account: "a@b.org",
+  awaits_signature: false,
+  effective_at_ms: null,
+} as const;
+
+test.each([
+  [/^Wallet$/, null],
+  [/^PayPal a@b\.orgActive$/, PAYPAL],
+  [/a@b\.orgTakes effect/, { ...PAYPAL, effective_at_ms: 4e12 }],
+  [/signature$/, { ...PAYPAL, effective_at_ms: 4e12, awaits_signature: true }],
+  [/^PayPal \(this node cannot decrypt/, { ...PAYPAL, account: null }],
+])("a destination is described as %s", (text, destination) => {
+  const { container } = render(<Destination destination={destination} />);
+  expect(container.textContent).toMatch(text);
+});
