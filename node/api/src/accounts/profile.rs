@@ -22,8 +22,9 @@ use super::{
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
     AccountSecurity, AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn,
-    PendingKind, RecoveryKind, RegisterAccount,
+    PendingKind, RegisterAccount,
 };
+use crate::dto::recovery::RecoveryKind;
 use crate::number::time_ms;
 use crate::parameters::Asked;
 use crate::private::{Given, created, not_kept, of_body};

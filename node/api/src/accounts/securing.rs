@@ -9,9 +9,8 @@ use raftpool_ledger::view::{ContactState, LedgerView};
 
 use super::sessions::logged_out;
 use super::{Caller, bad_field};
-use crate::dto::account::{
-    NewPassword, PendingChange, PendingKind, RecoveryKind, RecoveryMethod, SecureAccount,
-};
+use crate::dto::account::{NewPassword, PendingChange, PendingKind};
+use crate::dto::recovery::{RecoveryKind, RecoveryMethod, SecureAccount};
 use crate::notices::shown_contact;
 use crate::parameters::Asked;
 use crate::private::{Given, of_body};

@@ -43,6 +43,7 @@ pub mod payout;
 pub mod pool;
 pub mod price;
 pub mod reconcile;
+pub mod recovery;
 pub mod refusal;
 pub mod reward;
 pub mod rules;
