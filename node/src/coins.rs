@@ -18,6 +18,7 @@ use raftpool_coin::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};
+use raftpool_ledger::command::Provider;
 use raftpool_payout::{PayoutService, StepHook};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
@@ -253,4 +254,6 @@ pub struct PayingParts {
     pub step_hook: Option<StepHook>,
     /// Whether a test forbids the use of other nodes' wallets.
     pub hides_peer_wallets: bool,
+    /// The providers whose miners are paid on chain, because this node must not sell through them.
+    pub disabled_gateways: Vec<Provider>,
 }

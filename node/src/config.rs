@@ -32,6 +32,7 @@ mod secrets;
 mod sections;
 mod settings;
 mod stratum;
+mod test_modes;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -73,6 +74,7 @@ pub use sections::{
     WalletSection,
 };
 pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
+pub(crate) use test_modes::{MAINNET, TestMode};
 
 /// The commented example as it is written; [`example`] has the keys that it does not explain as well.
 pub const EXAMPLE: &str = include_str!("../../ops/config/raftpool.toml");
@@ -270,6 +272,7 @@ impl Config {
         let doubts = addresses.map(no_name);
         doubts
             .chain(self.coins().iter().filter_map(Self::doubt_about_password))
+            .chain((self.coins().iter()).filter_map(CoinConfig::gateway_price_warning))
             .chain(self.doubts_about_tls())
             .chain(self.raw.doubts_about_accounts())
             .collect()

@@ -10,6 +10,7 @@ mod host;
 mod identity;
 mod names;
 mod node;
+mod price;
 
 use std::path::Path;
 
@@ -30,6 +31,9 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.extend(host::examine_for_start(config).await);
     }
     findings.extend(node.findings);
+    for mode in config.raw.test_modes_on_mainnet() {
+        findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
+    }
     findings.extend(accounts::examine(&config.raw));
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
@@ -38,6 +42,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
             finding.subject = coin.key(&finding.subject);
             findings.push(finding);
         }
+        findings.extend(price::examine(&coin).await);
     }
     findings.extend(identity::examine(config, &client, node.is_running).await);
     // Stable: within one severity they stay in the order in which a node needs them.

@@ -622,8 +622,10 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceUnavailable"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceSourceFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayUnavailable"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayPaused"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="TestModeOnMainnet"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleUnresolved"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="SaleApprovalWanted"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-2:9100",alert="DiskLow"}', values: '0x400' }
@@ -638,8 +640,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
-              summary: 'the price feed has no current price'
+              summary: 'the price feed or a payment gateway has no usable price'
               runbook: ops/runbooks/PriceUnavailable.md
+      - alertname: PriceSourceFaulty
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a price source fails, is frozen or contradicts the price in use'
+              runbook: ops/runbooks/PriceSourceFaulty.md
       - alertname: GatewayUnavailable
         eval_time: 11m
         exp_alerts:
@@ -647,6 +656,13 @@ tests:
             exp_annotations:
               summary: 'the leader cannot use a payment provider'
               runbook: ops/runbooks/GatewayUnavailable.md
+      - alertname: TestModeOnMainnet
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'page' }
+            exp_annotations:
+              summary: 'node-1:9100 has a test setting on mainnet'
+              runbook: ops/runbooks/TestModeOnMainnet.md
       - alertname: GatewayPaused
         eval_time: 11m
         exp_alerts:
@@ -659,7 +675,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
-              summary: 'a sale has no known outcome'
+              summary: 'a sale has no known outcome, or has a refund to settle'
               runbook: ops/runbooks/SaleUnresolved.md
       - alertname: SaleApprovalWanted
         eval_time: 11m
@@ -883,6 +899,7 @@ tests:
       - { alertname: DrainedTooLong, eval_time: 2h, exp_alerts: [] }
       - { alertname: TemplateStale, eval_time: 2h, exp_alerts: [] }
       - { alertname: JobsStopped, eval_time: 2h, exp_alerts: [] }
+      - { alertname: TestModeOnMainnet, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }
@@ -918,6 +935,7 @@ tests:
       - { alertname: AccountsKeyMismatch, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoticesStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: PriceUnavailable, eval_time: 2h, exp_alerts: [] }
+      - { alertname: PriceSourceFaulty, eval_time: 2h, exp_alerts: [] }
       - { alertname: GatewayUnavailable, eval_time: 2h, exp_alerts: [] }
       - { alertname: GatewayPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: SaleUnresolved, eval_time: 2h, exp_alerts: [] }

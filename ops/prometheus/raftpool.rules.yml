@@ -272,8 +272,15 @@ groups:
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'the price feed has no current price'
+          summary: 'the price feed or a payment gateway has no usable price'
           runbook: ops/runbooks/PriceUnavailable.md
+      - alert: PriceSourceFaulty
+        expr: 'max(raftpool_health_findings{alert="PriceSourceFaulty"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a price source fails, is frozen or contradicts the price in use'
+          runbook: ops/runbooks/PriceSourceFaulty.md
       - alert: ArchiveIncomplete
         expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveIncomplete"}) > 0'
         for: 10m
@@ -295,6 +302,13 @@ groups:
         annotations:
           summary: 'the leader cannot use a payment provider'
           runbook: ops/runbooks/GatewayUnavailable.md
+      - alert: TestModeOnMainnet
+        expr: 'max by (instance) (raftpool_health_findings{alert="TestModeOnMainnet"}) > 0'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.instance }} has a test setting on mainnet'
+          runbook: ops/runbooks/TestModeOnMainnet.md
       - alert: GatewayPaused
         expr: 'max(raftpool_health_findings{alert="GatewayPaused"}) > 0'
         for: 10m
@@ -307,7 +321,7 @@ groups:
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'a sale has no known outcome'
+          summary: 'a sale has no known outcome, or has a refund to settle'
           runbook: ops/runbooks/SaleUnresolved.md
       - alert: SaleApprovalWanted
         expr: 'max(raftpool_health_findings{alert="SaleApprovalWanted"}) > 0'

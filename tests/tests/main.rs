@@ -44,6 +44,7 @@ mod released;
 mod remote_backups;
 mod runbooks;
 mod support;
+mod test_modes;
 mod tokens;
 mod unattended;
 mod upgrade;

@@ -38,7 +38,7 @@ pub use coin_health::judge_coins;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{JOBS_FAULT, PRICE_FAULT, findings, judge};
+pub use health::{JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, findings, judge};
 pub use runbooks::ALERTS;
 
 /// Most open connections, and those of one address.

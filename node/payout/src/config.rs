@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use raftpool_ledger::command::Provider;
 use raftpool_ledger::network::SAMPLE_BLOCKS_MAX;
 
 use crate::StartError;
@@ -55,6 +56,8 @@ pub struct PayoutConfig {
     pub wallet_patience: Duration,
     /// Shortest time for which a payee on whom the wallet fails is excluded.
     pub payee_quarantine: Duration,
+    /// Providers through which this node makes no sales. Their miners are paid on chain.
+    pub disabled_gateways: Vec<Provider>,
 }
 
 impl Default for PayoutConfig {
@@ -82,6 +85,7 @@ impl Default for PayoutConfig {
             standstill_max: Duration::from_secs(40),
             wallet_patience: Duration::from_secs(10),
             payee_quarantine: Duration::from_secs(3600),
+            disabled_gateways: Vec::new(),
         }
     }
 }

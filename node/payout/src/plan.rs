@@ -167,9 +167,10 @@ impl Planner<'_> {
         let left_out = self.suspicion.excluded().len();
         let mut limit = rules.payees_max + left_out + claims.payees.len() + batch::SKIPPED_MAX;
         loop {
+            let disabled = &self.ctx.config.disabled_gateways;
             let mut found = self
                 .ctx
-                .read(|view| view.payable(rules.threshold_atomic, limit))?;
+                .read(|view| view.payable_without(disabled, rules.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
             found.retain(|(address, _)| self.suspicion.admit(&self.ctx.chain, address));
             found.retain(|(address, _)| !claims.payees.contains(address));

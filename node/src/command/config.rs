@@ -124,6 +124,10 @@ fn check(file: &Path) -> anyhow::Result<()> {
     for doubt in config.doubts() {
         println!("warning: {doubt}");
     }
+    // The file is still usable, and a failure here would stop a rolling upgrade.
+    for mode in config.raw.test_modes_on_mainnet() {
+        println!("critical: {mode}");
+    }
     Ok(())
 }
 

@@ -239,8 +239,7 @@ impl CoinConfig {
         )?;
         sections.stratum.check()?;
         require(
-            sections.stratum.verification != VerificationMode::CostOnly
-                || sections.pool.network != "mainnet",
+            sections.stratum.verification != VerificationMode::CostOnly || !self.is_mainnet(),
             "stratum.verification",
             "\"cost-only\" credits shares without proof of work and is not allowed on mainnet"
                 .into(),

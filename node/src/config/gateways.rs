@@ -38,8 +38,8 @@ pub struct PayPalSection {
     pub client_id: String,
     /// File containing the app's secret.
     pub secret_file: PathBuf,
-    /// Whether to use PayPal's sandbox. It pays no real money, but the ledger still charges the
-    /// miners' balances, so use it only in a test pool.
+    /// Whether to use PayPal's sandbox. It pays no real money, so the node makes no sales
+    /// through it for a coin on mainnet.
     #[serde(default)]
     pub sandbox: bool,
     /// Base URL of a local imitation of PayPal, for tests. Must have a loopback IP address.

@@ -70,7 +70,8 @@ pub struct StratumSection {
     pub unverified_shares_per_ip_max: usize,
     /// Automatic bans of workers and IP addresses.
     pub bans: BansSection,
-    /// Share verification mode. Values other than "full" are for load tests only.
+    /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
+    /// "without-hashing" is ignored and "cost-only" is rejected.
     #[serde(deserialize_with = "forms::word")]
     pub verification: VerificationMode,
 }

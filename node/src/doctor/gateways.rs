@@ -1,6 +1,5 @@
 //! Whether the payment providers accept this node's credentials. No money moves.
 
-use raftpool_chain::Network;
 use raftpool_gateway::ProviderError;
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
@@ -30,11 +29,6 @@ async fn examine_provider(config: &RawConfig, id: ProviderId) -> Option<Finding>
     let is_sandbox = config.is_sandbox(id);
     let environment = if is_sandbox { "sandbox" } else { "live" };
     Some(match provider.check().await {
-        Ok(()) if is_sandbox && config.pool.network == Network::Mainnet => Finding::warning(
-            &subject,
-            "a mainnet pool uses a sandbox, so miners would sell real coins for no money",
-            "use live credentials before you offer this provider",
-        ),
         Ok(()) => Finding::fine(
             &subject,
             format!("the {environment} API accepts the credentials"),

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
 use prometheus::Registry;
 use raftpool_api::About;
-use raftpool_api::dto::panel::Gauges;
+use raftpool_api::dto::panel::{Fault, Gauges};
 use raftpool_coin::Addresses;
 use raftpool_gateway::Alarm;
 use raftpool_ledger::Cluster;
@@ -22,7 +23,7 @@ use super::facts::waiting_for;
 use super::serving::Slot;
 use super::vitals::RecentInterval;
 use crate::coins::{self, ChainConstants, CoinKind};
-use crate::config::{CoinConfig, Config, PublicSection};
+use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
 use crate::words::chain_of;
 
 /// Every supported coin, beginning with the default coin.
@@ -40,14 +41,18 @@ pub(super) struct NodeCoin {
     pub(super) serving: Slot,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
-    /// Why the price feed has no current price.
-    pub(super) price_fault: Mutex<Option<String>>,
+    /// What about the price needs an operator.
+    pub(super) price_faults: Mutex<Vec<Fault>>,
     /// What about the payment gateways needs an operator; empty unless this node leads.
     pub(super) gateway_alarms: Mutex<BTreeMap<Provider, Vec<Alarm>>>,
     pub(super) share_interval: Mutex<RecentInterval>,
     public: PublicSection,
     /// Set once the network is certain: the ledger's takes precedence over the configured one.
     addresses: Mutex<Option<Arc<dyn Addresses>>>,
+    /// By the ledger once it has the coin, and until then by the configuration.
+    is_mainnet: AtomicBool,
+    /// The providers that this node has only a sandbox or an imitation of.
+    sandboxes: Vec<Provider>,
     is_added: watch::Sender<bool>,
     delay: Mutex<Option<Delay>>,
 }
@@ -100,6 +105,8 @@ impl NodeCoin {
             ),
         };
         Self {
+            is_mainnet: AtomicBool::new(own.as_ref().is_some_and(CoinConfig::is_mainnet)),
+            sandboxes: config.raw.sandboxes(),
             kind,
             id,
             config: own,
@@ -111,7 +118,7 @@ impl NodeCoin {
             },
             serving: Slot::default(),
             gauges: Mutex::default(),
-            price_fault: Mutex::default(),
+            price_faults: Mutex::default(),
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),
             public,
@@ -182,8 +189,26 @@ impl NodeCoin {
     fn mark_added(&self, network: &str) -> anyhow::Result<()> {
         let addresses = self.kind.addresses(network).map_err(anyhow::Error::msg)?;
         *self.addresses.lock() = Some(addresses);
+        self.is_mainnet.store(network == MAINNET, Ordering::SeqCst);
         self.is_added.send_replace(true);
         Ok(())
+    }
+
+    /// The providers through which this node must not sell the coin. Final once the coin is added.
+    pub(super) fn disabled_gateways(&self) -> Vec<Provider> {
+        match self.is_mainnet.load(Ordering::SeqCst) {
+            true => self.sandboxes.clone(),
+            false => Vec::new(),
+        }
+    }
+
+    /// The test settings that this node overrides for the coin.
+    pub(super) fn test_modes(&self) -> Vec<TestMode> {
+        let config = self.config.as_ref();
+        let verification = config.and_then(CoinConfig::overridden_verification);
+        let gateways = self.disabled_gateways().into_iter();
+        let gateways = gateways.map(TestMode::of_gateway);
+        verification.into_iter().chain(gateways).collect()
     }
 
     /// Whether this node has seen the coin in the ledger.

@@ -229,6 +229,7 @@ impl Launcher {
             registry: coin.registry.clone(),
             step_hook: self.interference.step_hook.clone(),
             hides_peer_wallets: self.interference.hides_peer_wallets,
+            disabled_gateways: coin.disabled_gateways(),
         });
         coin.serving.put(Serving {
             payouts: payouts.context("cannot start the payout service")?,

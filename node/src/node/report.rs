@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::dto::word::Words;
-use raftpool_api::panel::{JOBS_FAULT, PRICE_FAULT};
+use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
@@ -151,14 +151,18 @@ impl Reporter {
             vitals.faults.push(fault.clone());
         }
         // Not among the errors, which are shown as reasons why a node does not serve or pay.
-        if let Some(detail) = coin.price_fault.lock().as_deref() {
-            vitals.faults.push(fault(PRICE_FAULT, detail));
-        }
+        vitals.faults.extend(coin.price_faults.lock().clone());
         for alarm in coin.gateway_alarms.lock().values().flatten() {
             vitals.faults.push(fault(alarm.kind.name(), &alarm.detail));
         }
+        for mode in coin.test_modes() {
+            let detail = mode.to_string();
+            vitals.faults.push(fault(TEST_MODE_FAULT, &detail));
+        }
         // A coin that fails before it is in the ledger has no status of its own.
         if coin.id.is_default() {
+            let gateways = self.seen.gateways.get();
+            vitals.faults.extend(gateways.and_then(|it| it.fault()));
             let pending = self.coins.iter().filter(|coin| !coin.is_added());
             for detail in pending.filter_map(|coin| coin.failure()) {
                 vitals.faults.push(fault(COIN_FAULT, &detail));

@@ -102,11 +102,38 @@ pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfi
         reserve_for_known_percent: section.reserve_for_known_percent,
         unverified_shares_per_ip_max: section.unverified_shares_per_ip_max,
         bans: section.bans.to_rules(),
-        verification: match section.verification {
+        verification: match config.verification() {
             VerificationMode::Full => Verification::Full,
             VerificationMode::WithoutHashing => Verification::WithoutHashing,
             VerificationMode::CostOnly => Verification::CostOnly,
         },
         ..StratumConfig::new(Vec::new())
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::config::Config;
+
+    #[test]
+    fn the_mining_server_skips_hashing_only_outside_mainnet() {
+        let mainnet = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
+        let devnet = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+        for (network, address, wanted) in [
+            ("mainnet", mainnet, Verification::Full),
+            ("devnet", devnet, Verification::WithoutHashing),
+        ] {
+            let text = format!(
+                "[pool]\nnetwork = \"{network}\"\naddress = \"{address}\"\n\
+                 [node]\ndata_directory = \"data\"\n[daemon]\nurls = [\"http://127.0.0.1:1\"]\n\
+                 [stratum]\nverification = \"without-hashing\"\n"
+            );
+            let config = Config::parse(Path::new("pool.toml"), &text, std::iter::empty()).unwrap();
+            let stratum = stratum_config(&config.coin(None).unwrap()).unwrap();
+            assert_eq!(stratum.verification, wanted);
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger as row;
 
-use crate::command::{Scheme, Settings};
+use crate::command::{Provider, Scheme, Settings};
 use crate::key::{self, Mark, Range};
 use crate::reader::{LedgerView, Result};
 use crate::record::{each_key, text};
@@ -78,12 +78,31 @@ impl LedgerView<'_> {
     ///
     /// Miners without a balance are never among them.
     pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
+        self.payable_without(&[], threshold_atomic, limit)
+    }
+
+    /// Whether an address is paid in fiat by a node that cannot use the `disabled` providers.
+    pub fn is_sold_without(&self, disabled: &[Provider], miner: &str) -> Result<bool> {
+        if !self.is_paid_in_fiat(miner)? {
+            return Ok(false);
+        }
+        let destination = self.destination(miner)?;
+        Ok(destination.is_some_and(|(_, it)| !disabled.contains(&it.provider())))
+    }
+
+    /// Like [`Self::payable`], for a node that cannot use the `disabled` providers.
+    pub fn payable_without(
+        &self,
+        disabled: &[Provider],
+        threshold_atomic: u64,
+        limit: usize,
+    ) -> Result<Vec<(String, u64)>> {
         let mut wanted = limit;
         loop {
             let candidates = self.above_threshold(threshold_atomic, wanted)?;
             let (is_complete, mut payable) = (candidates.len() < wanted, Vec::new());
             for candidate in candidates {
-                if payable.len() < limit && !self.is_paid_in_fiat(&candidate.0)? {
+                if payable.len() < limit && !self.is_sold_without(disabled, &candidate.0)? {
                     payable.push(candidate);
                 }
             }

@@ -9,8 +9,9 @@ use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::HealthFinding;
 
 /// The alerts about one coin's daemons, wallet or funds.
-const COIN_ALERTS: [Alert; 20] = [
+const COIN_ALERTS: [Alert; 22] = [
     Alert::JobsStopped,
+    Alert::TestModeOnMainnet,
     Alert::TemplateStale,
     Alert::DaemonUnhealthy,
     Alert::DaemonsApart,
@@ -26,6 +27,7 @@ const COIN_ALERTS: [Alert; 20] = [
     Alert::ReserveExhausted,
     Alert::CreditsOverdue,
     Alert::PriceUnavailable,
+    Alert::PriceSourceFaulty,
     Alert::GatewayUnavailable,
     Alert::GatewayPaused,
     Alert::SaleUnresolved,

@@ -26,11 +26,17 @@ const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
-/// The fault of a node whose price feed has no current price.
+/// The fault of a node whose price feed or gateways have no usable price.
 pub const PRICE_FAULT: &str = "price";
+
+/// The fault of a leader whose price sources fail, are frozen, or contradict the price in use.
+pub const PRICE_SOURCE_FAULT: &str = "price_source";
 
 /// The fault of a node that has withdrawn a coin's jobs, because work on them would be wasted.
 pub const JOBS_FAULT: &str = "jobs_stopped";
+
+/// The fault of a node that overrides a test setting for a coin on mainnet.
+pub const TEST_MODE_FAULT: &str = "test_mode";
 
 /// The last part of the key of the finding that a node does not serve miners.
 pub(super) const NOT_SERVING: &str = "not_serving";

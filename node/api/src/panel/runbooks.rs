@@ -1,7 +1,7 @@
 //! The runbooks of `ops/runbooks` that findings lead to. They are in the program, because an operator
 //! needs them when little else works.
 
-use super::health::JOBS_FAULT;
+use super::health::{JOBS_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT};
 use crate::dto::panel::Severity;
 
 /// Declares alerts under the names of their runbooks, so that a missing one fails the build.
@@ -45,13 +45,13 @@ macro_rules! alerts {
 alerts! {
     Critical: NoLeader, InsufficientMembers, LedgerDiverged, NodeStopped, TemplateStale,
         WalletBelowLiabilities, ForeignSpend, ReserveExhausted, CertificateExpired, DiskFull,
-        CommandRejected, JobsStopped;
+        CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
-        DiskFillingUp, ArchiveIncomplete, ArchiveStalled;
+        DiskFillingUp, ArchiveIncomplete, ArchiveStalled, PriceSourceFaulty;
     Info: MixedVersions, DrainedTooLong, PayoutsPaused, NodeStoppedBefore, NoBackup;
 }
 
@@ -75,6 +75,8 @@ impl Alert {
             "distance" => Self::LeaderChangesOften,
             "certificate" => Self::CertificateExpiring,
             JOBS_FAULT => Self::JobsStopped,
+            TEST_MODE_FAULT => Self::TestModeOnMainnet,
+            PRICE_SOURCE_FAULT => Self::PriceSourceFaulty,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,

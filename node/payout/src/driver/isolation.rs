@@ -120,7 +120,7 @@ impl PayoutDriver {
                 let miner = view.miner(&address)?.unwrap_or_default();
                 Ok((miner.balance_atomic == 0 && miner.in_flight_atomic == 0)
                     || view.terms(&address)?.hold.is_some()
-                    || view.is_paid_in_fiat(&address)?)
+                    || view.is_sold_without(&self.ctx.config.disabled_gateways, &address)?)
             })?;
             if is_resolved {
                 self.memory.suspicion.forget(&address);

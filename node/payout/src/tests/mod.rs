@@ -5,6 +5,7 @@ mod anchors;
 mod chain;
 mod concurrent;
 mod eviction;
+mod gateways;
 mod isolation;
 mod recovery;
 mod restore;

@@ -9,7 +9,7 @@ use raftpool_coin::payout::{PayoutCoin, Wallet};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Scheme, Settings, Share};
+use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Provider, Scheme, Settings, Share};
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, finalize_version, record_block, sample_settings, sample_share,
     settle_block,
@@ -37,6 +37,8 @@ pub(super) struct World {
     fake: Fake,
     /// The restore height of the leader's wallet, and then of each peer's.
     pub(super) restore_heights: Vec<u64>,
+    /// The providers that the next leader does not use.
+    pub(super) disabled_gateways: Vec<Provider>,
 }
 
 pub(super) struct Leader {
@@ -70,6 +72,7 @@ impl World {
             ledger: Arc::default(),
             fake: Fake::default(),
             restore_heights: vec![0],
+            disabled_gateways: Vec::new(),
         };
         let settings = Settings {
             network: "devnet".into(),
@@ -166,6 +169,7 @@ impl World {
             sighting_gap: Duration::ZERO,
             resend_interval: Duration::ZERO,
             retry_interval: Duration::ZERO,
+            disabled_gateways: self.disabled_gateways.clone(),
             ..PayoutConfig::default()
         };
         let wallet =

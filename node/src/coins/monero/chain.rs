@@ -145,6 +145,7 @@ impl Chain for MoneroChain {
         let config = PayoutConfig {
             sample_blocks: SAMPLE_BLOCKS,
             standstill_max: STANDSTILL_MAX,
+            disabled_gateways: parts.disabled_gateways,
             ..self.timing.to_config()
         };
         let peers: Arc<dyn WalletPeers> = Arc::new(PeerWallets(self.peers.clone()));

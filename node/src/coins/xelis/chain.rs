@@ -12,7 +12,7 @@ use raftpool_chain::{
     WalletClient,
 };
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_payout::{PayoutParts, PayoutService};
+use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_stratum::{StratumParts, StratumServer};
@@ -128,7 +128,10 @@ impl Chain for XelisChain {
     }
 
     fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService> {
-        let config = self.config.sections.payout.to_config();
+        let config = PayoutConfig {
+            disabled_gateways: parts.disabled_gateways,
+            ..self.config.sections.payout.to_config()
+        };
         let coin = XelisPayouts {
             daemons: self.daemons.clone(),
             wallet: self.wallet.clone(),
