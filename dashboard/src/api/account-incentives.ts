@@ -1,7 +1,7 @@
 // What only an account is told of fees and referrals: its joint standing, and its commissions.
 
 import { queryOptions } from "@tanstack/react-query";
-import { dataOf } from "./client";
+import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
 import { pagesBack } from "./queries";
 import type { AnswerOf } from "./types";
@@ -29,4 +29,13 @@ export const fullCreditsQuery = (address: string) =>
 /** The first choice makes the account's code. */
 export function choosePayee(payee: string) {
   return dataOf(client.PUT(`${ACCOUNT}/referrer`, { body: { payee } }));
+}
+
+/** The message that names a new commission address, for the previous one's wallet to sign. */
+export function requestPayeeChallenge(payee: string) {
+  return dataOf(client.POST(`${ACCOUNT}/referrer/challenge`, { body: { payee } }));
+}
+
+export function signPayee(body: { payee: string; text: string; signature: string }) {
+  return doneOf(client.PUT(`${ACCOUNT}/referrer/signature`, { body }));
 }

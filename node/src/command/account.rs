@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use raftpool_api::dto::incentive::PayeeConfirmation;
 use raftpool_api::dto::panel::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
 };
@@ -47,6 +48,9 @@ pub(crate) enum AccountCommand {
     /// List accounts with their role and state
     List(list::ListArgs),
     /// Set or remove an account's admin panel role; the last owner cannot be removed
+    ///
+    /// Setting the present role again confirms the account: its approvals and its first 2FA method
+    /// then count immediately. Verify who holds the account first.
     Role(RoleArgs),
     /// Block an account from logging in; its addresses continue to mine and receive payouts
     Suspend(AccountArgs),
@@ -63,6 +67,11 @@ pub(crate) enum AccountCommand {
     ///
     /// Also revokes the account's sessions, tokens and links, and reverts its pending changes.
     Password(PasswordArgs),
+    /// Confirm an account's new commission address when the previous one's wallet cannot sign
+    ///
+    /// The account must have chosen the address, and its waiting period still applies. This redirects
+    /// the account's referral commissions, so verify the identity of the person who requests it.
+    ConfirmPayee(PayeeArgs),
     /// Permanently delete an account with its groups and contacts; its addresses keep their
     /// balances
     Delete(AccountArgs),
@@ -103,6 +112,16 @@ pub(crate) struct PasswordArgs {
     password_file: Option<PathBuf>,
 }
 
+/// An account and its new commission address.
+#[derive(Debug, Args)]
+pub(crate) struct PayeeArgs {
+    /// Which account, and why
+    #[command(flatten)]
+    account: AccountArgs,
+    /// New commission address, of any coin, exactly as the account shows it
+    address: String,
+}
+
 /// Whose role, and which.
 #[derive(Debug, Args)]
 pub(crate) struct RoleArgs {
@@ -125,6 +144,7 @@ pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<ExitCode
         AccountCommand::Resume(args) => suspend(args, false).await?,
         AccountCommand::ResetFactors(args) => reset_factors(args).await?,
         AccountCommand::Password(args) => set_password(args).await?,
+        AccountCommand::ConfirmPayee(args) => confirm_payee(args).await?,
         AccountCommand::Delete(args) => delete(args).await?,
     }
     Ok(ExitCode::SUCCESS)
@@ -159,6 +179,22 @@ async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
     };
     let index = client.post(paths::SET_PASSWORD, &request).await?.index;
     args.tell("changed the password of", index, &request.password);
+    Ok(())
+}
+
+async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<()> {
+    let client = AdminClient::of(&account.config)?;
+    let request = PayeeConfirmation {
+        author: user_name(),
+        reason: reason(account.reason.as_deref(), "commission address confirmed"),
+        name: account.name.clone(),
+        payee: address.clone(),
+    };
+    let index = client.post(paths::CONFIRM_PAYEE, &request).await?.index;
+    println!(
+        "confirmed the commission address of {} at log index {index}",
+        account.name
+    );
     Ok(())
 }
 

@@ -5,6 +5,7 @@
 //! the rest. So nothing is credited that was not taken, and an orphan has nothing to take back.
 
 pub(crate) mod bonus;
+pub(crate) mod consent;
 pub(crate) mod fees;
 mod forecast;
 pub(crate) mod payees;
@@ -18,6 +19,7 @@ mod standing;
 pub(crate) mod verify;
 mod view;
 
+pub use consent::AwaitedPayee;
 pub use forecast::{Cost, Forecast};
 pub use period::{Period, date_of, day_of, first_day_of_year, start_ms};
 pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};

@@ -1,7 +1,9 @@
-//! Where a user's commissions go. Another payee waits for the delay of `users::policy`.
+//! Where a user's commissions go. Another payee waits for the delay of `users::policy`, and for
+//! `consent`.
 
 use raftpool_proto::ledger::{Reference, Referrer, User};
 
+use super::consent;
 use super::referrals::check_offered;
 use crate::command::{SecurityEvent, SetReferrer};
 use crate::draft::Draft;
@@ -10,8 +12,8 @@ use crate::users::addresses::{follows_in, owns};
 use crate::users::check::require;
 use crate::users::check_wallet;
 use crate::users::policy::{self, Subject};
-use crate::version::has_security;
-use crate::{UserRejection, key};
+use crate::version::{has_security, is_finalized};
+use crate::{ACCESS_VERSION, UserRejection, key};
 
 /// Gives a user a code unless it has one, and sets where its commissions in the draft's coin go.
 pub(crate) fn set(
@@ -53,8 +55,12 @@ pub(crate) fn set(
         let has_waited = owns(user, payee) && check_wallet(user, payee, books.time_ms).is_ok();
         let until_ms = Subject::Payee.effective_at_ms(books, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
-        // A code that was never used in this coin has no commissions to divert.
-        let from_ms = until_ms.filter(|_| !is_first);
+        referrer.awaits_consent = consent::is_needed(books, user.id, payee)?;
+        let from_ms = match referrer.awaits_consent {
+            true => until_ms.or(Some(books.time_ms)),
+            // A code that was never used in this coin has no commissions to divert.
+            false => until_ms.filter(|_| !is_first),
+        };
         if let Some(from_ms) = from_ms {
             referrer.next_payee.clone_from(payee);
             referrer.next_payee_from_ms = from_ms;
@@ -63,8 +69,12 @@ pub(crate) fn set(
             referrer.payee.clone_from(payee);
             referrer.provisional_until_ms = until_ms.unwrap_or(0);
         }
-        let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, payee, from_ms);
-        policy::report(books, user, fact)?;
+        if referrer.awaits_consent {
+            consent::report_awaited(books, user, payee)?;
+        } else {
+            let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, payee, from_ms);
+            policy::report(books, user, fact)?;
+        }
     }
     books.put(key::referrer(user.id), &referrer);
     Ok(())
@@ -85,7 +95,8 @@ pub(crate) fn cancel(
         drop_next(&mut referrer);
     }
     if kept_session.is_none() && books.time_ms < referrer.provisional_until_ms {
-        (referrer.payee, referrer.provisional_until_ms) = (String::new(), 0);
+        remove_payee(books, &mut referrer)?;
+        referrer.provisional_until_ms = 0;
     }
     if referrer != before {
         books.put(key::referrer(user_id), &referrer);
@@ -102,7 +113,7 @@ pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) ->
         drop_next(&mut referrer);
     }
     if referrer.payee == miner {
-        referrer.payee.clear();
+        remove_payee(books, &mut referrer)?;
         let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, "", None);
         policy::report(books, user, fact)?;
     }
@@ -112,19 +123,29 @@ pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) ->
 
 /// A referrer with the payee that counts at a time.
 pub(super) fn as_of(mut referrer: Referrer, now_ms: u64) -> Referrer {
-    if !referrer.next_payee.is_empty() && referrer.next_payee_from_ms <= now_ms {
+    let is_due = !referrer.awaits_consent && referrer.next_payee_from_ms <= now_ms;
+    if !referrer.next_payee.is_empty() && is_due {
         referrer.payee = std::mem::take(&mut referrer.next_payee);
         drop_next(&mut referrer);
     }
     referrer
 }
 
-fn load(books: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, Stop> {
+pub(super) fn load(books: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, Stop> {
     let stored = books.get(&key::referrer(user_id))?;
     Ok(stored.map(|referrer| as_of(referrer, books.time_ms)))
 }
 
+fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), Stop> {
+    let removed = std::mem::take(&mut referrer.payee);
+    if !removed.is_empty() && is_finalized(ledger, ACCESS_VERSION)? {
+        referrer.removed_payee = removed;
+    }
+    Ok(())
+}
+
 fn drop_next(referrer: &mut Referrer) {
     referrer.next_payee.clear();
+    referrer.awaits_consent = false;
     (referrer.next_payee_from_ms, referrer.next_payee_session_id) = (0, 0);
 }

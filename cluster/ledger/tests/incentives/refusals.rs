@@ -104,11 +104,13 @@ fn a_referrer_needs_a_recent_proof_a_code_of_its_own_and_a_payee_that_it_follows
     books.refused(ask(&name(1), "a"), Exists("referral code"));
     books.done(ask(&"a".repeat(16), "a"));
     books.done(ask("abcdefg8", "b"));
+    books.done(sign_payee(3, "a", "b"));
     let token = sample_credential(CredentialKind::ApiToken, "token");
     books.done(as_user(&session, Change::MakeCredential(token)));
     books.refused(set_referrer("token", "abcdefg8", "a"), SessionNeeded);
     books.now_ms += 6 * MINUTE_MS;
     books.refused(ask("abcdefg8", "a"), StepUpNeeded);
+    books.pass(raftpool_ledger::users::DELAY_MS);
     let referrer = books.view().referrer(3).unwrap().unwrap();
     assert_eq!(
         (referrer.code, referrer.payee),

@@ -209,6 +209,7 @@ fn a_referrer_that_names_another_payee_during_a_run_is_paid_one_sum() {
     books.now_ms += 1;
     for mut books in gaps(books) {
         books.refer(1, &miner(MINERS - 1));
+        books.done(sign_payee(1, &miner(1), &miner(MINERS - 1)));
         books.finish_run();
         let mut got = [1, MINERS - 1].map(|number| books.got(&miner(number))[1]);
         got.sort_unstable();

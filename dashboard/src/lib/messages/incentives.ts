@@ -142,6 +142,19 @@ export const referral = {
   payee: "Commission address",
   nextPayee: "The new commission address takes effect",
   nextPayeeCancel: "To cancel the change, save the current address again.",
+  payeeSigns:
+    "Changing the address later requires a signature from its wallet, or the pool operator’s help.",
+  unsignedPayee: (payee: string, signer: string) =>
+    `Commissions go to ${payee} only after the wallet of ${signer} signs. If that wallet cannot sign, contact the pool operator. If you did not choose this address, do not sign, and secure your account.`,
+  signElsewhere: "To sign, switch this page to that wallet’s coin.",
+  signature: {
+    unsigned: "Awaiting your wallet’s signature",
+    review: "Review and sign",
+    signTitle: "Confirm commission address",
+    signText:
+      "Your signature sends your commissions to the address that the message names. Sign only if that address is yours.",
+    submit: "Confirm address",
+  },
   noPayee: "No commission address is set. Select one.",
   notOwned: "You track this address but have not proved ownership. Make sure that it is yours.",
   make: "Create referral code",

@@ -48,7 +48,8 @@ pub(super) async fn account_incentives(asked: Asked, caller: Caller) -> Result<R
 ///
 /// The first request also generates the account's permanent referral code, which is valid for all
 /// coins. A change of payee takes effect after 48 hours, unless the new payee's wallet can already
-/// reset the password. Setting the current payee again cancels a pending change.
+/// reset the password. It also needs the previous payee's signature: see `unsigned_payees`. Setting
+/// the current payee again cancels a pending change.
 #[utoipa::path(
     put,
     path = "/api/v1/account/referrer",

@@ -325,12 +325,52 @@ pub struct OwnReferrer {
     pub payee: String,
     /// The address that replaces `payee` after the delay; null if no change is pending.
     pub next_payee: Option<String>,
-    /// Time at which `next_payee` takes effect.
+    /// Time at which `next_payee` takes effect, unless it is still in `unsigned_payees`.
     pub next_payee_from_ms: Option<u64>,
+    /// The new payees that await a signature, if they or their signers are addresses of this coin.
+    pub unsigned_payees: Vec<UnsignedPayee>,
     /// Total number of addresses that have applied the code.
     pub referred: u64,
     /// Total commissions earned.
     pub earned_atomic: Decimal,
+}
+
+/// A new commission address that has no effect until a wallet signs for it.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct UnsignedPayee {
+    /// The new address.
+    pub payee: String,
+    /// The address whose wallet must sign: the previous payee, or that of another coin if the new
+    /// address is the first in its coin.
+    pub signer: String,
+    /// Whether the signer is an address of this coin; otherwise, sign through its own coin's endpoints.
+    pub can_sign_here: bool,
+}
+
+/// Request body for confirming a new commission address.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SignedPayee {
+    /// The new address.
+    pub payee: String,
+    /// The challenge, exactly as it was issued.
+    pub text: String,
+    /// The signer's signature, as the wallet returned it.
+    pub signature: String,
+}
+
+/// Request body of `POST /admin/v1/users/confirm-payee`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PayeeConfirmation {
+    /// The operator's name.
+    pub author: String,
+    /// The reason for the audit log.
+    pub reason: String,
+    /// The account's name.
+    pub name: String,
+    /// The new commission address that the account has chosen, in any coin.
+    pub payee: String,
 }
 
 /// Request body for choosing the address that receives commissions.

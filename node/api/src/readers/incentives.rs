@@ -14,6 +14,7 @@ use crate::dto::incentive::{
     AccountIncentives, AnnouncedBonus, Binding, BonusProgress, BonusTerms, DayCommission,
     DayCredit, FeeToday, FullCredit, MinerIncentives, NextTier, OwnReferral, OwnReferrer,
     OwnedIncentives, PastBonus, PoolIncentives, ReferralTerms, SchemeFee, Standing, Tier,
+    UnsignedPayee,
 };
 use crate::number::ratio;
 
@@ -93,6 +94,7 @@ impl<'v, 's> Today<'v, 's> {
                 });
             }
         }
+        let unsigned_payees = self.unsigned_payees(user)?;
         Ok(AccountIncentives {
             standing: standing.transpose()?,
             addresses,
@@ -101,10 +103,23 @@ impl<'v, 's> Today<'v, 's> {
                 payee: referrer.payee,
                 next_payee: Some(referrer.next_payee).filter(|it| !it.is_empty()),
                 next_payee_from_ms: crate::number::time_ms(referrer.next_payee_from_ms),
+                unsigned_payees,
                 referred: referrer.referred,
                 earned_atomic: referrer.earned_atomic.into(),
             }),
         })
+    }
+
+    fn unsigned_payees(&self, user: &User) -> Result<Vec<UnsignedPayee>> {
+        let here = self.view.coin_id();
+        let awaited = self.view.awaited_payees(user.id)?.into_iter();
+        let awaited = awaited.filter(|it| it.coin == here || it.signer_coin == here);
+        let unsigned = awaited.map(|it| UnsignedPayee {
+            payee: it.payee,
+            signer: it.signer,
+            can_sign_here: it.signer_coin == here,
+        });
+        Ok(unsigned.collect())
     }
 
     /// None while incentives are off.

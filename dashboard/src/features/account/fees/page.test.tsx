@@ -50,6 +50,36 @@ test("commissions go to an owned address unless another is chosen, which is poin
   expect(sent().map(({ body }) => body)).toEqual([{ payee: OWNED }, { payee: OTHER }]);
 });
 
+const awaiting = (can_sign_here: boolean) => ({
+  ...REFERRER,
+  next_payee: OTHER,
+  next_payee_from_ms: Date.now() + 3_600_000,
+  unsigned_payees: [{ payee: OTHER, signer: OWNED, can_sign_here }],
+});
+
+test("a new commission address shows its start only after the wallet has signed for it", async () => {
+  const referrer = awaiting(true);
+  const [text, signature] = [`Send your commissions to ${OTHER}.`, "ab".repeat(64)];
+  const sent = show(() => ({ referrer }), {
+    [`POST ${API}/referrer/challenge`]: { text, expires_at_ms: Date.now() + 600_000 },
+    [`PUT ${API}/referrer/signature`]: () => Object.assign(referrer, { unsigned_payees: [] }),
+  });
+  fireEvent.click(await screen.findByText("Review and sign"));
+  expect(document.body.textContent).toContain(referral.unsignedPayee(OTHER, OWNED));
+  expect(document.body.textContent).not.toContain(referral.nextPayee);
+  fireEvent.click(screen.getByText("Get message to sign"));
+  fireEvent.change(await screen.findByLabelText("Signature"), { target: { value: signature } });
+  fireEvent.click(screen.getByText("Confirm address"));
+  await screen.findByText(referral.nextPayee, { exact: false });
+  expect(sent().map(({ body }) => body)).toEqual([{ payee: OTHER, text, signature }]);
+});
+
+test("a signer of another coin is named, and signing is not offered", async () => {
+  show(() => ({ referrer: awaiting(false) }), {});
+  await screen.findByText(referral.signElsewhere, { exact: false });
+  expect(screen.queryByText("Review and sign")).toBeNull();
+});
+
 test("one remembered code binds one address after the other", async () => {
   noteInvitation(`?ref=${CODE}`);
   const pathOf = (address: string) => `/api/v1/miners/${address}/referral`;

@@ -1,7 +1,14 @@
-import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+import { useInfiniteQuery, useQuery, useQueryClient } from "@tanstack/react-query";
+import { lazy, Suspense, useState } from "react";
 import { accountQuery } from "@/api/account";
-import { type AccountIncentives, choosePayee, commissionsQuery } from "@/api/account-incentives";
+import {
+  type AccountIncentives,
+  accountIncentivesQuery,
+  choosePayee,
+  commissionsQuery,
+  requestPayeeChallenge,
+  signPayee,
+} from "@/api/account-incentives";
 import { useAction } from "@/api/action";
 import { useIncentives } from "@/api/incentives";
 import { formatAmount } from "@/lib/amount";
@@ -9,6 +16,7 @@ import { coin, pageUrl } from "@/lib/coin";
 import { common } from "@/lib/messages";
 import { credits, referral as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount } from "@/lib/number";
+import { preloadable } from "@/lib/preload";
 import { formatDay } from "@/lib/time";
 import { State } from "@/ui/badge";
 import { CopyLine } from "@/ui/copy";
@@ -22,6 +30,12 @@ import { Stat } from "@/ui/stat";
 import { When } from "@/ui/when";
 import { AddressChoice } from "./address-choice";
 
+const UnsignedDestination = lazy(
+  preloadable(async () => ({
+    default: (await import("@/ui/signing/destination")).UnsignedDestination,
+  })),
+);
+
 type Referrer = NonNullable<AccountIncentives["referrer"]>;
 
 /** The account's own code, where its commissions go, and what they were. */
@@ -32,6 +46,9 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
   const note = terms
     ? words.terms(formatBasisPoints(terms.commission_bps), terms.lasts_days)
     : words.off;
+  // A node of an earlier version omits the list.
+  const unsigned = referrer?.unsigned_payees ?? [];
+  const isAwaited = unsigned.some(({ payee }) => payee === referrer?.next_payee);
   return (
     <Panel title={words.bring} note={note} flush>
       <div className="grid gap-x-12 gap-y-5 p-5 max-sm:p-4 md:grid-cols-2">
@@ -48,18 +65,46 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
             </dl>
           )}
           {terms && <PayeeForm payee={referrer?.payee || undefined} />}
-          {referrer?.next_payee_from_ms ? (
+          {unsigned.map((change) => (
+            <UnsignedPayee key={change.payee} {...change} />
+          ))}
+          {referrer?.next_payee_from_ms && !isAwaited ? (
             <p role="status" className="text-sm text-muted">
               {words.nextPayee} <When at_ms={referrer.next_payee_from_ms} />.{" "}
               {words.nextPayeeCancel}
             </p>
           ) : (
-            referrer?.payee === "" && <Note>{words.noPayee}</Note>
+            referrer?.payee === "" && !isAwaited && <Note>{words.noPayee}</Note>
           )}
         </div>
       </div>
       {referrer && <Commissions />}
     </Panel>
+  );
+}
+
+function UnsignedPayee({ payee, signer, can_sign_here }: Referrer["unsigned_payees"][number]) {
+  const queryClient = useQueryClient();
+  const unsignedText = words.unsignedPayee(payee, signer);
+  return (
+    <div className="[overflow-wrap:anywhere]">
+      {can_sign_here ? (
+        <Suspense fallback={<Note>{unsignedText}</Note>}>
+          <UnsignedDestination
+            words={{ ...words.signature, unsignedText }}
+            request={() => requestPayeeChallenge(payee)}
+            sign={(signed) => signPayee({ payee, ...signed })}
+            reload={() =>
+              queryClient.invalidateQueries({ queryKey: accountIncentivesQuery.queryKey })
+            }
+          />
+        </Suspense>
+      ) : (
+        <Note>
+          {unsignedText} {words.signElsewhere}
+        </Note>
+      )}
+    </div>
   );
 }
 
@@ -100,6 +145,7 @@ function PayeeForm({ payee }: { payee: string | undefined }) {
         onChange={setChosen}
       />
       {!owned.includes(value) && <p className="-mt-2 text-sm text-muted">{words.notOwned}</p>}
+      <p className="-mt-2 text-sm text-muted">{words.payeeSigns}</p>
     </Form>
   );
 }

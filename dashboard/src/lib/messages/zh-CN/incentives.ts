@@ -130,6 +130,17 @@ export const referral = {
   payee: "佣金地址",
   nextPayee: "新佣金地址的生效时间：",
   nextPayeeCancel: "如需取消更改，请重新保存当前地址。",
+  payeeSigns: "日后更改此地址需要其钱包签名，或由矿池运营方协助。",
+  unsignedPayee: (payee, signer) =>
+    `只有在 ${signer} 的钱包签名后，佣金才会计入 ${payee}。如果该钱包无法签名，请联系矿池运营方。如果此地址不是您选择的，请勿签名，并保护您的账户。`,
+  signElsewhere: "如需签名，请将此页面切换到该钱包的币种。",
+  signature: {
+    unsigned: "等待您的钱包签名",
+    review: "核对并签名",
+    signTitle: "确认佣金地址",
+    signText: "签名后，您的佣金将计入消息中注明的地址。请仅在该地址属于您时签名。",
+    submit: "确认地址",
+  },
   noPayee: "尚未设置佣金地址，请选择一个。",
   notOwned: "您已关注此地址，但尚未验证所有权。请确认它属于您。",
   make: "创建推荐码",

@@ -1,6 +1,8 @@
 //! Codes: who makes one, who binds to it, and what both see of it.
 
 use super::*;
+use crate::browser::signed;
+use crate::socket::AdminSocket;
 
 #[tokio::test]
 async fn a_code_is_taken_as_people_pass_it_on_and_both_see_what_it_brought() -> Result<()> {
@@ -45,6 +47,7 @@ async fn a_code_is_taken_as_people_pass_it_on_and_both_see_what_it_brought() -> 
         .map(|now_ms| now_ms + 48 * 3_600_000);
     let referrer = json!({
         "code": code, "payee": ALICE, "next_payee": ANNA, "next_payee_from_ms": from_ms,
+        "unsigned_payees": [{"payee": ANNA, "signer": ALICE, "can_sign_here": true}],
         "referred": 2, "earned_atomic": "234000",
     });
     assert_eq!(moved["referrer"], referrer);
@@ -151,5 +154,71 @@ async fn a_code_from_a_login_can_be_checked_and_its_address_can_still_apply_one(
 
     set_rules(&scene.pool, None)?;
     assert_eq!(check(&scene.code).await?, json!([false, false]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_a_signature_that_names_the_new_payee_confirms_it() -> Result<()> {
+    let scene = Scene::new().await?;
+    let (pool, farm) = (&scene.pool, &scene.farm);
+    let paths = ["challenge", "signature"].map(|it| format!("{REFERRER}/{it}"));
+    let challenge = async |payee: &str| farm.post(&paths[0], json!({"payee": payee})).await;
+    let submit = async |who: &Browser, payee: &str, mut body: Value| {
+        body["payee"] = payee.into();
+        who.put(&paths[1], body).await
+    };
+    let choose = async |payee: &str| {
+        let reply = farm.put(REFERRER, json!({"payee": payee})).await?;
+        reply.expect(200)
+    };
+    challenge(ANNA).await?.expect(404)?;
+    choose(ANNA).await?;
+    let text = challenge(ANNA).await?.text("text")?;
+    assert!(text.contains(" send your commissions to xet:anna. "));
+
+    farm.follow(DAVE).await?;
+    choose(DAVE).await?;
+    submit(farm, ANNA, signed(&text)).await?.expect(404)?;
+    let for_settings = farm.post(&path_of(ALICE, "challenge"), Value::Null).await?;
+    let for_settings = signed(&for_settings.text("text")?);
+    let for_ownership = farm.sign("own", "farm", ALICE).await?;
+    for body in [signed(&text), for_settings, for_ownership] {
+        assert_eq!(submit(farm, DAVE, body).await?.code(), "challenge_refused");
+    }
+    let text = challenge(DAVE).await?.text("text")?;
+    let forged = json!({"text": text, "signature": "00".repeat(64)});
+    assert_eq!(submit(farm, DAVE, forged).await?.code(), "signature_wrong");
+    let (wallet, token) = (pool.browser(), farm.token(false).await?);
+    let wallet = wallet.bearing(&session_of(pool, ALICE).await?);
+    submit(&wallet, DAVE, signed(&text)).await?.expect(401)?;
+    submit(&token, DAVE, signed(&text)).await?.expect(403)?;
+
+    pass_days(pool, 3)?;
+    farm.log_in("farm", PASSWORD).await?.expect(201)?;
+    assert_eq!(read(farm, OWN).await?["referrer"]["payee"], ALICE);
+    let text = challenge(DAVE).await?.text("text")?;
+    submit(farm, DAVE, signed(&text)).await?.expect(204)?;
+    let referrer = &read(farm, OWN).await?["referrer"];
+    assert_eq!(referrer["payee"], DAVE);
+    assert_eq!(referrer["unsigned_payees"], json!([]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_admin_socket_confirms_only_the_payee_that_the_account_chose() -> Result<()> {
+    const CONFIRM: &str = "/admin/v1/users/confirm-payee";
+    let Scene { pool, farm, .. } = Scene::new().await?;
+    let chosen = farm.put(REFERRER, json!({"payee": ANNA})).await?;
+    chosen.expect(200)?;
+    let socket = AdminSocket::over(&pool.cluster).await?;
+    let body = |payee| json!({"author": "root", "reason": "lost", "name": "farm", "payee": payee});
+    let other = body(DAVE);
+    let rejected = socket.ask(reqwest::Method::POST, CONFIRM, Some(&other));
+    assert_eq!(rejected.await?.0, 409);
+    let confirmed = socket.post(CONFIRM, &body(ANNA)).await?;
+    assert_eq!(confirmed["change"], "payee_confirmed");
+    pass_days(&pool, 2)?;
+    farm.log_in("farm", PASSWORD).await?.expect(201)?;
+    assert_eq!(read(&farm, OWN).await?["referrer"]["payee"], ANNA);
     Ok(())
 }

@@ -1,0 +1,165 @@
+//! Consent to a new commission payee (promise P13).
+//!
+//! From [`ACCESS_VERSION`] on, an account that has had a payee only proposes another one. The wallet of
+//! the previous payee must sign for it, or an operator must confirm it on the admin socket. A payee that
+//! was removed remains the signer, because a password is enough to remove it.
+
+use raftpool_proto::ledger::{Referrer, User};
+
+use super::payees::{as_of, load};
+use crate::check::invalid;
+use crate::coin::CoinId;
+use crate::command::{SecurityEvent, SignPayee};
+use crate::draft::Draft;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::damaged;
+use crate::stop::Stop;
+use crate::users::addresses::coin_of;
+use crate::users::check::require;
+use crate::users::{policy, store};
+use crate::version::is_finalized;
+use crate::{ACCESS_VERSION, Outcome, key, owners};
+
+/// A new payee that has no effect until a wallet signs for it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AwaitedPayee {
+    /// The coin of the commissions.
+    pub coin: CoinId,
+    /// The address that would receive them.
+    pub payee: String,
+    /// The address whose wallet must sign.
+    pub signer: String,
+    /// The coin of that address.
+    pub signer_coin: CoinId,
+}
+
+impl LedgerView<'_> {
+    /// A user's new payees that await consent, in all coins.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn awaited_payees(&self, user_id: u64) -> ViewResult<Vec<AwaitedPayee>> {
+        let mut awaited = Vec::new();
+        for coin in self.coins()? {
+            let coin = coin.params.id;
+            let referrer = self.in_coin(coin, |view| view.referrer(user_id))?;
+            if let Some(referrer) = referrer.filter(|it| it.awaits_consent)
+                && let Some((signer_coin, signer)) = self.payee_signer(user_id, coin)?
+            {
+                awaited.push(AwaitedPayee {
+                    coin,
+                    payee: referrer.next_payee,
+                    signer,
+                    signer_coin,
+                });
+            }
+        }
+        Ok(awaited)
+    }
+
+    /// The latest payee in a coin. One code earns in every coin, so a coin that never had a payee uses
+    /// that of the first coin that had one.
+    fn payee_signer(&self, user_id: u64, coin: CoinId) -> ViewResult<Option<(CoinId, String)>> {
+        let all = self.coins()?.into_iter().map(|it| it.params.id);
+        for coin in std::iter::once(coin).chain(all) {
+            let referrer = self.in_coin(coin, |view| view.referrer(user_id))?;
+            let referrer = referrer.unwrap_or_default();
+            let mut latest = [referrer.payee, referrer.removed_payee].into_iter();
+            if let Some(signer) = latest.find(|it| !it.is_empty()) {
+                return Ok(Some((coin, signer)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Whether this payee, in the draft's coin, needs consent.
+pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result<bool, Stop> {
+    if !is_finalized(ledger, ACCESS_VERSION)? {
+        return Ok(false);
+    }
+    let signer = ledger.view().payee_signer(user_id, ledger.coin.id)?;
+    Ok(signer.is_some_and(|(_, signer)| signer != payee))
+}
+
+pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, Stop> {
+    let user = store::find(ledger, command.user_id)?;
+    store::check_active(&user)?;
+    let awaited = ledger.view().awaited_payees(user.id)?;
+    if let Some(awaited) = awaited.iter().find(|it| it.payee == command.payee) {
+        let is_signer = awaited.signer == command.signer && awaited.signer_coin == ledger.coin.id;
+        require(
+            is_signer,
+            "signer",
+            "is not the previous commission address",
+        )?;
+        owners::use_challenge(ledger, &command.signer, &command.challenge)?;
+    }
+    confirm(ledger, &user, &command.payee)?;
+    Ok(Outcome::Done)
+}
+
+/// Records consent to an awaited payee, whose delay continues. Repeating it changes nothing.
+pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
+    let coin = coin_of(ledger, user, payee);
+    ledger.in_coin(coin, |draft| {
+        let is_chosen = |it: &Referrer| it.payee == payee || it.next_payee == payee;
+        let referrer = load(draft, user.id)?.filter(|it| !payee.is_empty() && is_chosen(it));
+        let problem = "is not the commission address that the account has chosen";
+        let mut referrer = referrer.ok_or_else(|| invalid("payee", problem))?;
+        if !referrer.awaits_consent || referrer.next_payee != payee {
+            return Ok(());
+        }
+        referrer.awaits_consent = false;
+        let from_ms = Some(referrer.next_payee_from_ms).filter(|it| draft.time_ms < *it);
+        if from_ms.is_none() {
+            referrer.provisional_until_ms = 0;
+        }
+        draft.put(key::referrer(user.id), &as_of(referrer, draft.time_ms));
+        let fact = policy::fact_of(SecurityEvent::PayeeChanged, coin, payee, from_ms);
+        policy::report(draft, user, fact)
+    })
+}
+
+/// Applies the rule to existing records when [`ACCESS_VERSION`] is finalized: a change that is still
+/// pending needs consent, and a payee that was removed earlier is known from its last commission.
+pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
+    let mut pending = Vec::new();
+    ledger.in_each_coin(|draft| {
+        let now_ms = draft.time_ms;
+        let view = draft.view();
+        let referrers = view.page(key::referrers(), usize::MAX, |key, referrer| {
+            let user_id = key::number_after_kind(key).ok_or_else(|| damaged("referrer"))?;
+            Ok((user_id, as_of(referrer, now_ms)))
+        })?;
+        for (user_id, mut referrer) in referrers {
+            if referrer.payee.is_empty()
+                && let Some(last) = draft.view().commissions(user_id, None, 1)?.pop()
+            {
+                referrer.removed_payee = last.payee;
+                draft.put(key::referrer(user_id), &referrer);
+            }
+            if !referrer.next_payee.is_empty() {
+                pending.push((draft.coin.id, user_id, referrer));
+            }
+        }
+        Ok(())
+    })?;
+    for (coin, user_id, mut referrer) in pending {
+        ledger.in_coin(coin, |draft| {
+            referrer.awaits_consent = is_needed(draft, user_id, &referrer.next_payee)?;
+            if !referrer.awaits_consent {
+                return Ok(());
+            }
+            draft.put(key::referrer(user_id), &referrer);
+            let user = store::find(draft, user_id)?;
+            report_awaited(draft, &user, &referrer.next_payee)
+        })?;
+    }
+    Ok(())
+}
+
+pub(super) fn report_awaited(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
+    let fact = policy::fact_of(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
+    policy::report(ledger, user, fact)
+}

@@ -1,0 +1,214 @@
+//! Promise P13: a password alone does not redirect referral commissions.
+
+use raftpool_ledger::users::DELAY_MS;
+use raftpool_ledger::{ACCESS_VERSION, version_needed};
+
+use super::books::*;
+
+const RELEASED: u32 = ACCESS_VERSION - 1;
+
+/// With a new session, as anyone with the password can.
+fn as_holder(ledger: &mut Books, change: Change) {
+    let session = ledger.index.to_string();
+    ledger.log_in(&session);
+    ledger.done(as_user(&session, change));
+}
+
+fn choose(ledger: &mut Books, payee: &str) {
+    let session = ledger.index.to_string();
+    ledger.log_in(&session);
+    ledger.done(follow_address(&session, payee));
+    ledger.done(set_payee(&session, payee));
+}
+
+fn remove(ledger: &mut Books, payee: &str) {
+    as_holder(ledger, Change::UnfollowAddress(payee.into()));
+}
+
+fn secure(ledger: &mut Books) {
+    as_holder(ledger, Change::SecureAccount(b"\0\0\0\x01new".to_vec()));
+}
+
+fn confirm(payee: &str) -> Body {
+    manage_user(1, Action::ConfirmPayee(payee.into()))
+}
+
+fn payee_after_delay(ledger: &mut Books) -> String {
+    ledger.pass(DELAY_MS);
+    ledger.payee()
+}
+
+/// The account tracks `a` and has no referral code yet.
+fn without_code(version: u32) -> Books {
+    let mut ledger = Books::of_version(version);
+    let incentives = Incentives {
+        referral_bps: 1_000,
+        ..Incentives::default()
+    };
+    ledger.done(change_settings(Settings {
+        incentives: Some(incentives.into()),
+        ..sample_settings()
+    }));
+    ledger
+}
+
+/// A referred miner finds a block; returns the address that gets the commission.
+fn earn(ledger: &mut Books) -> String {
+    let share = Share {
+        scheme: Scheme::Solo.into(),
+        referral_code: "farmcode".into(),
+        ..sample_share("referred", 1, 100)
+    };
+    ledger.done(record_block([1; 32], 1, share));
+    ledger.done(settle_block([1; 32], 100_000_000, 1));
+    ledger.pass(DAY_MS);
+    while ledger.view().is_credit_due(ledger.now_ms).unwrap() {
+        ledger.done(Body::CreditMiners(CreditMiners {}));
+    }
+    let commissions = ledger.view().commissions(1, None, 1).unwrap();
+    commissions[0].payee.clone()
+}
+
+#[test]
+fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
+    let paid = [RELEASED, ACCESS_VERSION].map(|version| {
+        let mut ledger = Books::established(version);
+        ledger.log_in("intruder");
+        ledger.own("intruder", "b");
+        // The intruder's wallet can now reset the password, which ends the payee's delay.
+        ledger.pass(DELAY_MS);
+        choose(&mut ledger, "b");
+        ledger.pass(30 * DAY_MS);
+        earn(&mut ledger)
+    });
+    assert_eq!(paid, ["b", "a"]);
+}
+
+#[test]
+fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
+    let routes: [fn(&mut Books); 2] = [|ledger| remove(ledger, "a"), secure];
+    for route in routes {
+        for (version, wanted) in [(RELEASED, "b"), (ACCESS_VERSION, "")] {
+            let mut ledger = without_code(version);
+            ledger.pass(DAY_MS);
+            choose(&mut ledger, "a");
+            route(&mut ledger);
+            secure(&mut ledger);
+            choose(&mut ledger, "b");
+            assert_eq!(payee_after_delay(&mut ledger), wanted);
+            if version == ACCESS_VERSION {
+                ledger.done(sign_payee(1, "a", "b"));
+                assert_eq!(ledger.payee(), "b");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_new_account_needs_the_signature_too() {
+    for (version, wanted) in [(RELEASED, "b"), (ACCESS_VERSION, "a")] {
+        let mut ledger = without_code(version);
+        ledger.done(follow_address("s", "b"));
+        ledger.done(set_payee("s", "a"));
+        ledger.done(set_payee("s", "b"));
+        assert_eq!(payee_after_delay(&mut ledger), wanted);
+    }
+}
+
+#[test]
+fn the_removed_payee_can_be_selected_again_without_a_signature() {
+    let mut ledger = Books::established(ACCESS_VERSION);
+    remove(&mut ledger, "a");
+    choose(&mut ledger, "a");
+    assert_eq!(payee_after_delay(&mut ledger), "a");
+}
+
+#[test]
+fn a_new_payee_needs_both_the_previous_ones_signature_and_the_delay() {
+    let mut ledger = Books::established(ACCESS_VERSION);
+    let since_ms = ledger.now_ms;
+    ledger.work("c", &["w"]);
+    choose(&mut ledger, "b");
+    ledger.invalid(sign_payee(1, "b", "b"), "signer");
+    ledger.invalid(sign_payee(1, "a", "c"), "payee");
+    ledger.invalid(sign_payee(1, "a", ""), "payee");
+    // Naming the current payee confirms nothing.
+    ledger.done(sign_payee(1, "b", "a"));
+    assert_eq!(ledger.view().awaited_payees(1).unwrap().len(), 1);
+    ledger.done(sign_payee(1, "a", "b"));
+    ledger.done(sign_payee(1, "a", "b"));
+    let reported = [SecurityEvent::PayeeAwaited, SecurityEvent::PayeeChanged];
+    assert_eq!(ledger.warnings(1, since_ms), reported);
+    ledger.pass(DELAY_MS - 1);
+    assert_eq!(ledger.payee(), "a");
+    ledger.pass(1);
+    assert_eq!(earn(&mut ledger), "b");
+
+    choose(&mut ledger, "c");
+    ledger.invalid(sign_payee(1, "a", "c"), "signer");
+}
+
+#[test]
+fn a_signature_confirms_one_choice_once() {
+    let mut ledger = Books::established(ACCESS_VERSION);
+    ledger.work("c", &["w"]);
+    choose(&mut ledger, "b");
+    ledger.done(sign_payee(1, "a", "b"));
+    choose(&mut ledger, "c");
+    assert_eq!(payee_after_delay(&mut ledger.clone()), "a");
+    choose(&mut ledger, "b");
+    ledger.refused(sign_payee(1, "a", "b"), Rejection::ChallengeUsed);
+    assert_eq!(payee_after_delay(&mut ledger), "a");
+}
+
+#[test]
+fn securing_cancels_an_unsigned_payee_of_any_age() {
+    let mut ledger = Books::established(ACCESS_VERSION);
+    choose(&mut ledger, "b");
+    ledger.pass(30 * DAY_MS);
+    secure(&mut ledger);
+    ledger.invalid(sign_payee(1, "a", "b"), "payee");
+    ledger.invalid(confirm("b"), "payee");
+    assert_eq!(ledger.payee(), "a");
+}
+
+#[test]
+fn only_the_admin_socket_replaces_the_signature() {
+    let mut ledger = Books::established(ACCESS_VERSION);
+    choose(&mut ledger, "b");
+    let boss = ledger.join(2);
+    ledger.done(manage_user(2, Action::SetRole(Role::Owner.into())));
+    ledger.done(log_in(2, CredentialKind::PanelSession, "panel"));
+    ledger.author = boss;
+    for body in [confirm("b"), sign_payee(1, "a", "b")] {
+        assert_eq!(version_needed(&body), ACCESS_VERSION);
+        ledger.refused(as_operator("panel", body), SocketOnly);
+    }
+    ledger.invalid(confirm("c"), "payee");
+    ledger.done(confirm("b"));
+    assert_eq!(ledger.payee(), "a");
+    assert_eq!(payee_after_delay(&mut ledger), "b");
+}
+
+#[test]
+fn the_upgrade_covers_pending_changes_and_payees_that_were_removed_before() {
+    for is_removed in [false, true] {
+        let mut ledger = Books::established(RELEASED);
+        assert_eq!(earn(&mut ledger), "a");
+        if is_removed {
+            remove(&mut ledger, "a");
+        }
+        choose(&mut ledger, "b");
+        let mut upgraded_later = ledger.clone();
+        upgraded_later.pass(DELAY_MS);
+        upgraded_later.done(finalize_version(1));
+        assert_eq!(upgraded_later.payee(), "b");
+
+        ledger.done(finalize_version(1));
+        let last = ledger.warnings(1, 0).pop();
+        assert_eq!(last, Some(SecurityEvent::PayeeAwaited));
+        assert_ne!(payee_after_delay(&mut ledger), "b");
+        ledger.done(sign_payee(1, "a", "b"));
+        assert_eq!(ledger.payee(), "b");
+    }
+}

@@ -1,0 +1,83 @@
+//! The wallet's signature for a new commission address.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+
+use super::Caller;
+use crate::app::App;
+use crate::dto::incentive::{ChoosePayee, SignedPayee};
+use crate::dto::owner::OwnerChallenge;
+use crate::owners::{self, Aim};
+use crate::parameters::Asked;
+use crate::private::{Given, done, not_kept, of_body};
+use crate::problem::Problem;
+use crate::reading::At;
+
+/// Creates a challenge that confirms a new commission address.
+///
+/// `payee` is one of the referrer's `unsigned_payees`, and the request is for the coin of its signer.
+/// The challenge names the payee. It can be used once, on any node, within ten minutes.
+#[utoipa::path(
+    post,
+    path = "/api/v1/account/referrer/challenge",
+    tag = "accounts",
+    request_body = ChoosePayee,
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<OwnerChallenge>
+    )),
+    security(("cookie" = []))
+)]
+pub(super) async fn payee_challenge(
+    State(app): State<App>,
+    _: Asked,
+    caller: Caller,
+    headers: HeaderMap,
+    body: Given<ChoosePayee>,
+) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let payee = of_body(body)?.payee;
+    let signer = signer_for(&caller, &payee).await?;
+    let challenge = owners::text_to_sign(&app, &signer, Aim::Payee(&payee), &headers);
+    Ok(not_kept(challenge.await?))
+}
+
+/// Confirms a new commission address with a signature of the previous one's wallet.
+///
+/// The address takes effect once its waiting period is also over.
+#[utoipa::path(
+    put,
+    path = "/api/v1/account/referrer/signature",
+    tag = "accounts",
+    request_body = SignedPayee,
+    responses((status = 204, description = "The commission address is confirmed")),
+    security(("cookie" = []))
+)]
+pub(super) async fn sign_payee(
+    State(app): State<App>,
+    _: Asked,
+    caller: Caller,
+    body: Given<SignedPayee>,
+) -> Result<Response, Problem> {
+    caller.session_only()?;
+    let given = of_body(body)?;
+    let signer = signer_for(&caller, &given.payee).await?;
+    let aim = Aim::Payee(&given.payee);
+    let signed = owners::check_signed(&app, &signer, aim, &given.text, &given.signature).await?;
+    let index = owners::sign_payee(&app, &signer, caller.user, given.payee, signed).await?;
+    Ok(done(index))
+}
+
+/// The address of the request's coin whose wallet must sign for a payee.
+async fn signer_for(caller: &Caller, payee: &str) -> Result<String, Problem> {
+    let payee = payee.to_owned();
+    let found = caller.read_own(None, move |view, caller| {
+        let mut awaited = view.awaited_payees(caller.user)?.into_iter();
+        let wanted = awaited.find(|it| it.payee == payee && it.signer_coin == view.coin_id());
+        Ok(wanted.map(|it| it.signer))
+    });
+    let missing = || "this commission address does not await a signature in this coin".to_owned();
+    Ok(found.await?.or_not_found(missing)?.value)
+}
