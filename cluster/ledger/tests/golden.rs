@@ -4,11 +4,15 @@
 //! `UPDATE_EXPECT=1` records anew. A difference that is not meant is a ledger that cannot read what
 //! an older program wrote, or two versions of it that diverge; one that is meant takes a new format.
 
+mod approvals;
 mod branding;
 mod corrections;
+mod destinations;
 mod incentives;
+mod payees;
 mod pool_fees;
 mod price;
+mod refunds;
 mod sales;
 mod story;
 mod users;
@@ -186,7 +190,8 @@ fn the_recorded_log_has_every_kind_of_command_and_record() {
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
     // Paused payouts, maturing blocks, blocks being handed out and due commissions are over by then.
     // Only a pool that was created with version 6 has 0x0e.
-    let over = [0x03, 0x32, 0x68, 0x85, 0x0e];
+    // The review of destinations (0x58) ends in the command that starts it.
+    let over = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
     let kinds = kinds.filter(|kind| !over.contains(kind) && !ARCHIVE_KINDS.contains(kind));
     assert_eq!(found, kinds.collect());

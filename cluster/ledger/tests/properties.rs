@@ -118,10 +118,12 @@ const RARE: &[&str] = &[
     "note_sale",
     "resolve_sale",
     "record_sale",
+    "settle_refund",
     "pause_gateway",
     "reconcile_gateway",
     "waive_reconciliation",
     "confirm_destination",
+    "sign_destination",
     // It needs days to pass: `properties/seasons.rs`.
     "credit_miners",
     // They need months: `archive`.
@@ -140,6 +142,7 @@ const OF_USERS: &[&str] = &[
     "by_user",
     "create_user",
     "manage_user",
+    "sign_payee",
     "change_invitation",
     "accept_invitation",
     "by_operator",

@@ -24,10 +24,11 @@ use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
 use crate::dto::gateway::{
-    DestinationConfirmation, GatewayRequest, GatewayStatus, SaleDecision, SaleRecord,
-    SaleResolution, SalesExport, SalesPage,
+    DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
+    SaleRecord, SaleResolution, SalesExport, SalesPage,
 };
 use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
+use crate::dto::incentive::PayeeConfirmation;
 use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
 use crate::dto::journal::BlockProof;
 use crate::dto::miner::MinerDetail;
@@ -267,6 +268,8 @@ paths! {
     RESEAL: Post<ResealRequest, ResealStep> = "/admin/v1/users/reseal";
     /// Gives it another password.
     SET_PASSWORD: Post<PasswordRequest, Changed> = "/admin/v1/users/password";
+    /// Confirms its new commission address in place of a wallet's signature.
+    CONFIRM_PAYEE: Post<PayeeConfirmation, Changed> = "/admin/v1/users/confirm-payee";
     /// Gives it a role, or takes it away.
     SET_ROLE: Post<RoleRequest, Changed> = "/admin/v1/users/role";
     /// Suspends it, or lets it log in.
@@ -305,6 +308,8 @@ paths! {
     REJECT_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/reject";
     /// Records the outcome that an operator found at the provider.
     RESOLVE_SALE: Post<SaleResolution, Changed> = "/admin/v1/sales/resolve";
+    /// Settles the money of a paid sale that has come back.
+    SETTLE_REFUND: Post<RefundSettlement, Changed> = "/admin/v1/sales/settle";
     /// Records a payment that a restored ledger lacks.
     RECORD_SALE: Post<SaleRecord, Changed> = "/admin/v1/sales/record";
 

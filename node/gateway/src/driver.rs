@@ -8,7 +8,7 @@ mod keyless;
 mod reconcile;
 mod send;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PauseGateway, Provider as ProviderId, ReserveSale};
 use raftpool_ledger::sales::{Gateway, Sale, provider_name};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Outcome, StateError, command_name, compose};
+use raftpool_ledger::{ACCESS_VERSION, Clock, Cluster, Outcome, StateError, command_name, compose};
 use raftpool_secrets::Keyring;
 
 use crate::{HOUR_MS, Metrics, Provider, ProviderError};
@@ -46,6 +46,8 @@ pub struct DriverParts {
     pub cluster: Arc<dyn Cluster>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
+    /// The pool's configured name, which the ledger's branding overrides.
+    pub pool_name: String,
     /// The coin's metrics.
     pub metrics: Metrics,
 }
@@ -71,6 +73,8 @@ struct Tenure {
     reconciliation_failure: Option<String>,
     /// The transaction IDs that were looked up for recent sales, by the provider's ID of the payment.
     transaction_ids: BTreeMap<String, String>,
+    /// The sales whose refund the ledger cannot record before the upgrade is finalized.
+    unrecorded_refunds: BTreeSet<u64>,
 }
 
 /// The ledger's records of this provider.
@@ -79,6 +83,8 @@ struct Snapshot {
     is_offered: bool,
     gateway: Gateway,
     open: Vec<Sale>,
+    /// The paid sales whose refund waits for an operator.
+    refunded: Vec<Sale>,
 }
 
 /// Why a step ended early.
@@ -264,12 +270,20 @@ impl Driver {
             let is_offered = settings.providers().any(|offered| offered == id);
             let mut open = view.open_sales()?;
             open.retain(|sale| sale.provider() == id);
+            let mut refunded = view.refunded_sales()?;
+            refunded.retain(|sale| sale.provider() == id);
             Ok(Snapshot {
+                refunded,
                 is_offered,
                 gateway: view.gateway(id)?,
                 open,
             })
         })
+    }
+
+    /// Whether the ledger knows refunds and retries.
+    fn is_finalized(&self) -> Step<bool> {
+        self.view(|view| Ok(view.finalized_version()?.version >= ACCESS_VERSION))
     }
 
     fn view<T: Send>(

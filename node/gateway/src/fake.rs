@@ -56,6 +56,10 @@ pub enum Fault {
     Unauthorized,
     /// PayPal reports a used key without a link to the first batch.
     NoLink,
+    /// PayPal responds with this HTTP status and error name, and pays nothing.
+    Named(u16, &'static str),
+    /// PayPal rejects this field as invalid.
+    InvalidField(&'static str),
 }
 
 /// A payment that a fake has made.
@@ -118,7 +122,13 @@ struct State {
     omits_keys: bool,
     /// The fee in PayPal's history, if it is not that of the payout item.
     listed_fee: Option<String>,
-    /// Stripe's partial reversals: the payment's position, the minor units and the time.
+    /// The status and the error name of PayPal's items, by position, where they differ from the payment's.
+    items: BTreeMap<usize, (&'static str, &'static str)>,
+    /// The most rows that a query of PayPal's history may match, if not 10,000.
+    rows_max: Option<usize>,
+    /// PayPal's tokens from before this time lack the permission to pay.
+    permitted_since_ms: u64,
+    /// Partial reversals and refunds: the payment's position, the minor units and the time.
     reversals: Vec<(usize, u64, u64)>,
     faults: VecDeque<Fault>,
     is_down: bool,
@@ -128,6 +138,7 @@ struct State {
     keys: BTreeMap<String, (u64, Value, FakeResponse)>,
     /// Stripe's connected accounts, and whether each has completed onboarding.
     accounts: BTreeMap<String, bool>,
+    platform: stripe::Platform,
 }
 
 impl Fake {
@@ -198,7 +209,24 @@ impl Fake {
         self.shared.state.lock().listed_fee = Some(fee.to_owned());
     }
 
-    /// Reverses a part of the Stripe transfer at this position.
+    /// Sets the status and the error name, which may be empty, of the PayPal item at this position. The
+    /// payment need not exist yet, and its own status still decides what the history shows.
+    pub fn set_item(&self, position: usize, status: &'static str, error: &'static str) {
+        let mut state = self.shared.state.lock();
+        state.items.insert(position, (status, error));
+    }
+
+    /// Makes PayPal reject a query of its history that matches more rows.
+    pub fn limit_rows(&self, rows_max: usize) {
+        self.shared.state.lock().rows_max = Some(rows_max);
+    }
+
+    /// Grants the PayPal app the permission to pay, which the tokens issued so far lack.
+    pub fn grant_permission(&self) {
+        self.shared.state.lock().permitted_since_ms = self.shared.clock.now_ms();
+    }
+
+    /// Sends back an amount of the payment at this position, without changing the payment's status.
     pub fn reverse_part(&self, position: usize, amount_minor: u64) {
         let reversal = (position, amount_minor, self.shared.clock.now_ms());
         self.shared.state.lock().reversals.push(reversal);

@@ -21,7 +21,7 @@ pub use metrics::Metrics;
 pub use money::Money;
 pub use paypal::PayPal;
 pub use provider::{
-    Call, Listed, Listing, PartialReversal, Payment, Provider, ProviderError, Record, Status,
+    Attribution, Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 pub use stripe::Stripe;
 pub use transport::{REQUEST_TIMEOUT, Transport};

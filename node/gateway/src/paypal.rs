@@ -1,37 +1,36 @@
 //! PayPal Payouts. Each payment is a batch of one item, because one invalid item fails a whole batch.
 //!
 //! Only `sender_batch_id` prevents a second payment, and only for 30 days.
-//! The history's `custom_field` is optional, and is described as only "usually" holding the item's key.
+//! `errors.rs` classifies PayPal's errors, and `history.rs` reads its transaction history.
 
-use std::collections::BTreeSet;
+mod errors;
+mod history;
+
 use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use jiff::Timestamp;
 use parking_lot::Mutex;
 use raftpool_ledger::Clock;
 use serde_json::{Value, json};
 
-use crate::provider::{Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status};
-use crate::transport::{
-    FORM, PAGES_MAX, Response, Transport, form, identifier, is_identifier, malformed, path_of,
-    too_many_pages,
+use self::errors::{attribution, payment_error, success};
+use crate::provider::{
+    Attribution, Call, Listing, Payment, Provider, ProviderError, Record, Status,
 };
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
+use crate::transport::{
+    FORM, Response, Transport, form, identifier, is_identifier, malformed, path_of,
+};
+use crate::{MINUTE_MS, Money};
+
+pub(crate) use history::{date, parse_date};
 
 const PAYOUTS: &str = "/v1/payments/payouts";
 const PAYOUTS_SCOPE: &str = "https://uri.paypal.com/payments/payouts";
-/// The event code of a payout in the transaction history.
-const PAYOUT_EVENT: &str = "T0001";
 /// Marks an ID from the history, from which PayPal offers no way to the batch.
 const TRANSACTION_PREFIX: &str = "transaction-";
-/// How long a transaction may take to appear in the history.
-const LISTING_DELAY_MS: u64 = 3 * HOUR_MS;
-/// PayPal lists at most 31 days in one query.
-const QUERY_SPAN_MS: u64 = 30 * DAY_MS;
-/// Keeps a page within the HTTP client's size limit.
-const PAGE_SIZE: &str = "100";
+/// Keeps the subject within PayPal's 255 bytes.
+const SENDER_CHARS_MAX: usize = 64;
 
 /// A client of one PayPal business account.
 pub struct PayPal {
@@ -100,11 +99,10 @@ impl PayPal {
     /// Repeats the request once with a new token if PayPal has revoked the cached one.
     async fn send(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
         let response = self.send_once(path, body.clone()).await?;
-        if response.status != 401 {
-            return Ok(response);
+        match response.status {
+            401 => self.send_once(path, body).await,
+            _ => Ok(response),
         }
-        *self.token.lock() = None;
-        self.send_once(path, body).await
     }
 
     async fn send_once(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
@@ -113,7 +111,12 @@ impl PayPal {
             ("authorization", authorization.as_str()),
             ("content-type", "application/json"),
         ];
-        self.transport.send(path, &headers, body).await
+        let response = self.transport.send(path, &headers, body).await?;
+        // A token keeps the permissions that it was issued with.
+        if matches!(response.status, 401 | 403) {
+            *self.token.lock() = None;
+        }
+        Ok(response)
     }
 
     async fn batch(&self, reference: &str) -> Result<Value, ProviderError> {
@@ -125,29 +128,12 @@ impl PayPal {
             _ => success(response),
         }
     }
-
-    async fn history(&self, from_ms: u64, to_ms: u64, page: u64) -> Result<Value, ProviderError> {
-        let query = form(&[
-            ("start_date", date(from_ms).as_str()),
-            ("end_date", date(to_ms).as_str()),
-            ("transaction_type", PAYOUT_EVENT),
-            ("balance_affecting_records_only", "N"),
-            ("page_size", PAGE_SIZE),
-            ("page", page.to_string().as_str()),
-        ]);
-        let path = format!("/v1/reporting/transactions?{query}");
-        success(self.send(&path, None).await?)
-    }
 }
 
 impl Provider for PayPal {
     fn check(&self) -> Call<'_, ()> {
-        Box::pin(async move {
-            // The token proves access to Payouts, and the query proves that reconciliation can work.
-            let to_ms = self.clock.now_ms().saturating_sub(DAY_MS);
-            let from_ms = to_ms.saturating_sub(MINUTE_MS);
-            self.history(from_ms, to_ms, 1).await.map(drop)
-        })
+        // The token proves access to Payouts, and the query proves that reconciliation can work.
+        Box::pin(self.check_history())
     }
 
     fn pay<'a>(&'a self, payment: &'a Payment) -> Call<'a, String> {
@@ -155,19 +141,24 @@ impl Provider for PayPal {
             let currency = &payment.amount.currency;
             let value = payment.amount.text(decimals(currency));
             let value = value.ok_or_else(|| ProviderError::Rejected("fractional amount".into()))?;
+            let (subject, note) = message(&payment.sender);
             let request = json!({
-                "sender_batch_header": {"sender_batch_id": payment.key},
+                "sender_batch_header": {"sender_batch_id": payment.key, "email_subject": subject},
                 "items": [{
                     "recipient_type": "EMAIL",
                     "receiver": payment.destination,
                     "amount": {"currency": currency, "value": value},
                     "sender_item_id": payment.key,
+                    "note": note,
                 }],
             });
             let response = self.send(PAYOUTS, Some(request.to_string())).await?;
             match duplicate(&response) {
                 Some(detail) => first_batch(detail).ok_or(ProviderError::KeyUsed),
-                None => identifier(&success(response)?["batch_header"]["payout_batch_id"]),
+                None if response.is_success() => {
+                    identifier(&response.body["batch_header"]["payout_batch_id"])
+                }
+                None => Err(payment_error(&response)),
             }
         })
     }
@@ -195,46 +186,7 @@ impl Provider for PayPal {
     }
 
     fn list<'a>(&'a self, key_prefix: &'a str, from_ms: u64, to_ms: u64) -> Call<'a, Listing> {
-        Box::pin(async move {
-            // PayPal rejects a query that starts after the end of its data.
-            let to_ms = to_ms.min(self.clock.now_ms().saturating_sub(LISTING_DELAY_MS));
-            let mut listing = Listing {
-                complete_until_ms: to_ms,
-                ..Listing::default()
-            };
-            let mut seen = BTreeSet::new();
-            let (mut start_ms, mut page) = (from_ms, 1);
-            for _ in 0..PAGES_MAX {
-                if start_ms >= to_ms {
-                    return Ok(listing);
-                }
-                let end_ms = to_ms.min(start_ms + QUERY_SPAN_MS);
-                let body = self.history(start_ms, end_ms, page).await?;
-                for detail in body["transaction_details"]
-                    .as_array()
-                    .ok_or_else(malformed)?
-                {
-                    let info = &detail["transaction_info"];
-                    // Adjacent queries overlap by a second, and a transaction can have several rows.
-                    if let Some(listed) = listed(info, key_prefix)?
-                        && seen.insert(listed.reference.clone())
-                    {
-                        match listed.key.is_empty() {
-                            true => listing.keyless.push(listed),
-                            false => listing.payments.push(listed),
-                        }
-                    }
-                }
-                if let Some(refreshed_ms) = parse_date(&body["last_refreshed_datetime"]) {
-                    listing.complete_until_ms = listing.complete_until_ms.min(refreshed_ms);
-                }
-                (start_ms, page) = match page < body["total_pages"].as_u64().unwrap_or(0) {
-                    true => (start_ms, page + 1),
-                    false => (end_ms, 1),
-                };
-            }
-            Err(too_many_pages())
-        })
+        Box::pin(self.listing(key_prefix, from_ms, to_ms))
     }
 }
 
@@ -252,21 +204,15 @@ fn decimals(currency: &str) -> u32 {
     }
 }
 
-fn success(response: Response) -> Result<Value, ProviderError> {
-    if response.is_success() {
-        return Ok(response.body);
-    }
-    let name = &response.body["name"];
-    let summary = response.summary(name);
-    Err(match (response.status, name.as_str().unwrap_or_default()) {
-        (401 | 403, _) => ProviderError::Denied(summary),
-        (429, _) => ProviderError::Unavailable(summary),
-        (400 | 422, "INSUFFICIENT_FUNDS") => ProviderError::InsufficientFunds,
-        (400 | 422, "VALIDATION_ERROR" | "INVALID_REQUEST" | "DUPLICATE_ITEM") => {
-            ProviderError::Rejected(summary)
-        }
-        _ => ProviderError::Unknown(summary),
-    })
+/// The subject and the note of PayPal's email. Only the note may have other characters than ASCII.
+fn message(sender: &str) -> (String, String) {
+    let printable = sender.chars().filter(|it| !it.is_control());
+    let name: String = printable.take(SENDER_CHARS_MAX).collect();
+    let subject = match name.is_ascii() {
+        true => format!("Payment from {name}"),
+        false => "Payment from your mining pool".to_owned(),
+    };
+    (subject, format!("{name} has bought your mining balance."))
 }
 
 /// The error detail with which PayPal rejects a key that it has seen.
@@ -293,22 +239,36 @@ fn record(reference: &str, batch: &Value) -> Result<Record, ProviderError> {
     let status = match (item["transaction_status"].as_str(), batch_status) {
         (Some("SUCCESS"), _) => Status::Paid,
         (Some("UNCLAIMED"), _) => Status::Unclaimed,
-        (Some("RETURNED" | "FAILED" | "BLOCKED" | "REFUNDED"), _)
-        | (None, "DENIED" | "CANCELED") => Status::Returned,
-        (Some("REVERSED"), _) => Status::Reversed,
+        (Some("RETURNED" | "FAILED" | "BLOCKED"), _) | (None, "DENIED" | "CANCELED") => {
+            Status::Returned
+        }
+        // REFUNDED means that the recipient had the money and sent it back.
+        (Some("REFUNDED" | "REVERSED"), _) => Status::Reversed,
         _ => Status::Pending,
     };
     let payment = match item {
         Value::Null => None,
         _ => Some(payment_of(header, &item["payout_item"]).ok_or_else(malformed)?),
     };
+    let error = identifier(&item["errors"]["name"]).unwrap_or_default();
+    let code = identifier(&item["transaction_status"]).or(identifier(&header["batch_status"]))?;
+    let is_ordinary = matches!(code.as_str(), "PENDING" | "PROCESSING" | "SUCCESS");
     Ok(Record {
         reference: reference.to_owned(),
         transaction_id: identifier(&item["transaction_id"]).ok(),
         payment,
         status,
         fee: money(&item["payout_item_fee"]),
-        is_pool_at_fault: item.is_null() || item["errors"]["name"] == "INSUFFICIENT_FUNDS",
+        attribution: match code.as_str() {
+            _ if item.is_null() => Attribution::Pool,
+            "RETURNED" => Attribution::Destination,
+            _ => attribution(&error),
+        },
+        cause: match (error.is_empty(), is_ordinary) {
+            (true, true) => String::new(),
+            (true, false) => code,
+            (false, _) => format!("{code} {error}"),
+        },
     })
 }
 
@@ -319,62 +279,10 @@ fn payment_of(header: &Value, item: &Value) -> Option<Payment> {
             .to_owned(),
         destination: item["receiver"].as_str()?.to_owned(),
         amount: money(&item["amount"])?,
+        sender: String::new(),
     })
 }
 
 fn money(amount: &Value) -> Option<Money> {
     Money::parse(amount["currency"].as_str()?, amount["value"].as_str()?)
-}
-
-/// The history shows a fee as a negative amount.
-fn charged(fee: &Value) -> Option<Money> {
-    let value = fee["value"].as_str()?.strip_prefix('-')?;
-    Money::parse(fee["currency_code"].as_str()?, value)
-}
-
-/// `None` unless the row is a debit whose key has this prefix or is omitted.
-fn listed(info: &Value, key_prefix: &str) -> Result<Option<Listed>, ProviderError> {
-    let key = info["custom_field"].as_str().unwrap_or_default();
-    if !key.is_empty() && !key.starts_with(key_prefix) {
-        return Ok(None);
-    }
-    let amount = &info["transaction_amount"];
-    let value = amount["value"].as_str().ok_or_else(malformed)?;
-    let Some(debit) = value.strip_prefix('-') else {
-        return Ok(None);
-    };
-    let currency = amount["currency_code"].as_str().ok_or_else(malformed)?;
-    Ok(Some(Listed {
-        key: match key {
-            "" => String::new(),
-            _ => identifier(&info["custom_field"])?,
-        },
-        reference: format!(
-            "{TRANSACTION_PREFIX}{}",
-            identifier(&info["transaction_id"])?
-        ),
-        created_ms: parse_date(&info["transaction_initiation_date"]).ok_or_else(malformed)?,
-        amount: Money::parse(currency, debit).ok_or_else(malformed)?,
-        fee: charged(&info["fee_amount"]),
-        partial_reversal: None,
-        status: match info["transaction_status"].as_str() {
-            Some("S") => Status::Paid,
-            Some("D") => Status::Returned,
-            Some("V") => Status::Reversed,
-            _ => Status::Pending,
-        },
-    }))
-}
-
-/// RFC 3339, in whole seconds.
-pub(crate) fn date(time_ms: u64) -> String {
-    let second = i64::try_from(time_ms / 1_000).unwrap_or(i64::MAX);
-    Timestamp::from_second(second)
-        .unwrap_or(Timestamp::MAX)
-        .to_string()
-}
-
-pub(crate) fn parse_date(date: &Value) -> Option<u64> {
-    let time: Timestamp = date.as_str()?.parse().ok()?;
-    u64::try_from(time.as_millisecond()).ok()
 }

@@ -13,6 +13,8 @@ pub struct Payment {
     pub destination: String,
     /// What the recipient receives.
     pub amount: Money,
+    /// The pool's name, for the provider's message to the recipient. Empty in a [`Record`].
+    pub sender: String,
 }
 
 /// Where the money of a payment is.
@@ -26,8 +28,19 @@ pub enum Status {
     Paid,
     /// The money never left the pool's account, or came back unclaimed.
     Returned,
-    /// The provider took the whole payment back from the recipient.
+    /// The recipient or the provider has sent the whole payment back.
     Reversed,
+}
+
+/// Whom the provider names as the cause of a failed payment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Attribution {
+    /// The pool's account, so other payments would fail too.
+    Pool,
+    /// The recipient's account.
+    Destination,
+    /// Nobody, or an error that this version does not know.
+    Nobody,
 }
 
 /// The provider's record of a payment.
@@ -43,8 +56,10 @@ pub struct Record {
     pub status: Status,
     /// The provider's fee, if it reports one.
     pub fee: Option<Money>,
-    /// Whether it failed because of the pool's account rather than the recipient.
-    pub is_pool_at_fault: bool,
+    /// The provider's codes for why it is held or has failed; may be empty.
+    pub cause: String,
+    /// Who caused a failure.
+    pub attribution: Attribution,
 }
 
 /// A payment in the provider's transaction history.
@@ -60,19 +75,10 @@ pub struct Listed {
     pub amount: Money,
     /// The provider's fee, if the history shows it with the payment.
     pub fee: Option<Money>,
-    /// What the provider has taken back, if that is only a part of the amount.
-    pub partial_reversal: Option<PartialReversal>,
+    /// All that has come back, if that is only a part of the amount.
+    pub partial_reversal: Option<Money>,
     /// Where the money is. The history may lag behind [`Provider::look_up`].
     pub status: Status,
-}
-
-/// The reversals of a payment that is still partly paid.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PartialReversal {
-    /// Their sum.
-    pub amount: Money,
-    /// The time of the latest one.
-    pub latest_ms: u64,
 }
 
 /// The payments of a period.
@@ -98,6 +104,9 @@ pub enum ProviderError {
     /// This request had no effect, because the pool's balance with the provider is too low.
     #[error("insufficient funds in the pool's account")]
     InsufficientFunds,
+    /// This request had no effect, because of the pool's account or its terms.
+    #[error("the pool's account cannot make the payment ({0})")]
+    Account(String),
     /// This request had no effect, because it is invalid. That says nothing about earlier requests.
     #[error("request rejected ({0})")]
     Rejected(String),

@@ -35,9 +35,14 @@ pub(crate) enum GatewayCommand {
     /// return a sale that the provider has paid, the miner is paid twice.
     #[command(after_help = examples::GATEWAY_RESOLVE)]
     Resolve(changes::ResolveArgs),
-    /// Stop sending sales to a provider
+    /// Settle the money of a paid sale that the recipient or the provider has sent back
+    ///
+    /// The miner is credited with what the money buys at the current price, and at most with the
+    /// coins that were sold for it. Check first that the money is in the pool's account.
+    Settle(changes::SettleArgs),
+    /// Stop sending sales to a provider, for every coin
     Pause(changes::PauseArgs),
-    /// Resume a paused gateway
+    /// Resume a paused gateway for one coin
     Resume(changes::ProviderArgs),
     /// Show the result of comparing the ledger with a provider's records
     ///
@@ -46,7 +51,7 @@ pub(crate) enum GatewayCommand {
     Reconcile(changes::ReconcileArgs),
     /// Record a completed payment that a restored ledger lacks and cannot match to an address
     Record(changes::RecordArgs),
-    /// End the waiting period of a destination after you have verified its owner
+    /// End the waiting period of a destination; it still needs the wallet's signature
     ConfirmDestination(changes::ConfirmArgs),
     /// Print one month's payments and reversals as CSV
     #[command(after_help = examples::GATEWAY_EXPORT)]
@@ -65,6 +70,7 @@ pub(super) async fn execute(
         GatewayCommand::Approve(args) => changes::approve(args, option).await?,
         GatewayCommand::Reject(args) => changes::reject(args, option).await?,
         GatewayCommand::Resolve(args) => changes::resolve(args, option).await?,
+        GatewayCommand::Settle(args) => changes::settle(args, option).await?,
         GatewayCommand::Pause(args) => changes::pause(args, option).await?,
         GatewayCommand::Resume(args) => changes::resume(args, option).await?,
         GatewayCommand::Record(args) => changes::record(args, option).await?,

@@ -1,4 +1,4 @@
-//! Sales whose outcome only an operator can determine.
+//! Sales whose outcome only an operator can determine, and payments that come back.
 
 use std::sync::Arc;
 
@@ -13,6 +13,7 @@ use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::story::{atomic, hashing_options, mine_until};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
+use tempfile::NamedTempFile;
 
 use super::{check_paid_exactly, follow, start};
 use crate::accounts::scene::{api, options};
@@ -36,14 +37,7 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     ] {
         paypal.fail_next(fault);
     }
-    let secret = tempfile::NamedTempFile::new()?;
-    std::fs::write(secret.path(), SECRET)?;
-    let mut pool = start(options(format!(
-        "[gateways.paypal]\nclient_id = {CLIENT_ID:?}\nsecret_file = {:?}\nurl = {:?}\n",
-        secret.path(),
-        paypal.url()
-    )))
-    .await?;
+    let (mut pool, _secret) = start_with(&paypal).await?;
     let (seller, address) = choose_paypal(&pool).await?;
     earn(&pool, &address).await?;
 
@@ -85,6 +79,68 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> Result<()> {
+    let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
+    (0..3).for_each(|position| paypal.set_item(position, "REFUNDED", ""));
+    let (pool, _secret) = start_with(&paypal).await?;
+    let (mut seller, address) = choose_paypal(&pool).await?;
+    earn(&pool, &address).await?;
+    let status = || pool.node.tell_json(&["gateway", "status"], &[]);
+    wait::until("three payments have come back", DEADLINE, || async {
+        Ok(status()?["refunded_sales"].get(2).map(drop))
+    })
+    .await?;
+    let method = format!("/addresses/{address}/payout-method");
+    let removed = seller.send("DELETE", &method, Value::Null).await?;
+    removed.expect(204)?;
+    let before = wait::until("no sale is open", DEADLINE, || async {
+        Ok(Some(status()?).filter(|it| it["open_sales"] == json!([])))
+    })
+    .await?;
+    ensure!(before["gateways"][0]["paused_reason"].is_null(), "{before}");
+    let bought_atomic = account(&pool, "bought").await?;
+    ensure!(bought_atomic == account(&pool, "sold").await?);
+    let amount = before["refunded_sales"][0]["net"].as_str().context("net")?;
+    let shown = follow(&pool, RUNBOOK, "## Check", &[]).await?;
+    holds(&shown, &format!("sale 3: {amount} USD came back"))?;
+
+    pool.node.tell(&["price", "set"], &["110", "--for", "1h"])?;
+    let credit_atomic = amount.replace('.', "").parse::<u128>()? * 1_000_000 / 110;
+    let values = |sale| [("SALE", sale), ("AMOUNT", amount), ("ACCOUNT", "reserve")];
+    follow(&pool, RUNBOOK, "If a refund is in the pool's", &values("1")).await?;
+    follow(&pool, RUNBOOK, "If the miner is owed nothing", &values("2")).await?;
+    let left_atomic = account(&pool, "bought").await?;
+    ensure!(left_atomic == bought_atomic - credit_atomic);
+
+    let left = left_atomic.to_string();
+    let movement = [
+        "--from", "bought", "--to", "reserve", "--amount", &left, "--reason", "test",
+    ];
+    pool.node.tell(&["pool", "move"], &movement)?;
+    let reserve_atomic = account(&pool, "reserve").await?;
+    let uncovered = ["3", "--amount", amount, "--reason", "test"];
+    ensure!(pool.node.tell(&["gateway", "settle"], &uncovered).is_err());
+    follow(&pool, RUNBOOK, "If `bought` does not cover", &values("3")).await?;
+    ensure!(account(&pool, "reserve").await? == reserve_atomic - credit_atomic);
+    ensure!(status()?["refunded_sales"] == json!([]));
+    ensure!(check_paid_exactly(&pool).await? > 0);
+    Ok(())
+}
+
+/// Also returns the file with the secret, which a restart needs.
+async fn start_with(paypal: &Fake) -> Result<(Pool, NamedTempFile)> {
+    let secret = NamedTempFile::new()?;
+    std::fs::write(secret.path(), SECRET)?;
+    let pool = start(options(format!(
+        "[gateways.paypal]\nclient_id = {CLIENT_ID:?}\nsecret_file = {:?}\nurl = {:?}\n",
+        secret.path(),
+        paypal.url()
+    )))
+    .await?;
+    Ok((pool, secret))
+}
+
 /// Offers PayPal, and returns the account and the address of a miner who is paid through it.
 async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
     let node = &pool.node;
@@ -112,6 +168,7 @@ async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
         let path = format!("/addresses/{address}/{endpoint}");
         seller.send("PUT", &path, body).await?.expect(204)?;
     }
+    owner.sign_destination(&mut seller).await?;
     let confirmation = [address.as_str(), "--account", EMAIL, "--reason", "test"];
     node.tell(&["gateway", "confirm-destination"], &confirmation)?;
     Ok((seller, address))

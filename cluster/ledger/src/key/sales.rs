@@ -15,6 +15,12 @@ pub(crate) fn destination_users(coin: CoinId) -> Range<Reference> {
     DESTINATION_USER.under(u64::from(coin.field()))
 }
 
+/// The destinations of all coins that follow one.
+pub(crate) fn destination_users_after(coin: u64, address: &str) -> Range<Reference> {
+    let last = destination_user(coin, address);
+    DESTINATION_USER.all().after(Some(last))
+}
+
 pub(crate) fn sales_below(id: Option<u64>) -> Range<row::Sale> {
     SALE.all().below(id.map(sale))
 }
@@ -24,6 +30,10 @@ pub(crate) fn miner_sales_below(address: &str, id: Option<u64>) -> Range<Referen
     sales.below(id.map(|id| miner_sale(address, id)))
 }
 
-pub(crate) fn sale_indexes() -> [Range<Reference>; 2] {
-    [SALE_KEY.all(), MINER_SALE.all()]
+pub(crate) fn refunded_sales() -> Range<Reference> {
+    REFUNDED_SALE.all()
+}
+
+pub(crate) fn sale_indexes() -> [Range<Reference>; 3] {
+    [SALE_KEY.all(), MINER_SALE.all(), refunded_sales()]
 }

@@ -6,6 +6,7 @@ use crate::draft::Draft;
 use crate::key;
 use crate::sales::PROVIDERS;
 use crate::stop::Stop;
+use crate::users::DELAY_MS;
 
 pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
     rewrite(ledger, key::sales_below(None), |sale| {
@@ -21,13 +22,20 @@ pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
         for approval in sale.approval.iter_mut().chain(&mut sale.first_approval) {
             now.cap(&mut approval.approved_at_ms);
         }
+        for refund in &mut sale.refunds {
+            now.cap(&mut refund.reported_at_ms);
+            now.cap(&mut refund.settled_at_ms);
+        }
         now.cap(&mut sale.reserved_at_ms);
         now.cap(&mut sale.first_attempt_ms);
         now.cap(&mut sale.last_attempt_ms);
         now.cap(&mut sale.changed_at_ms);
         now.cap(&mut sale.paid_at_ms);
     })?;
-    rewrite_one(ledger, key::sales_head(), |head| now.cap_day(&mut head.day))?;
+    rewrite_one(ledger, key::sales_head(), |head| {
+        now.cap_day(&mut head.day);
+        head.terms_apply_from_ms = head.terms_apply_from_ms.min(now.0 + DELAY_MS);
+    })?;
     for provider in PROVIDERS {
         rewrite_one(ledger, key::gateway_of(provider), |gateway| {
             now.cap(&mut gateway.paused_at_ms);

@@ -1,8 +1,8 @@
 //! From a reserved sale to its end: attempts, the provider's results, and an operator's decisions.
 
 use super::settings::is_offered;
-use super::transition::{enter, find, save};
-use super::{Sale, awaits_approval, describe, record_audit, state_name};
+use super::transition::{enter, find, save, set_reason};
+use super::{Sale, awaits_approval, describe, record_audit, refund, state_name};
 use crate::check::{check_reason, invalid};
 use crate::command::{AttemptSale, NoteSale, Provider, ResolveSale, SaleResult, SaleState};
 use crate::draft::Draft;
@@ -12,6 +12,8 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::users::check::require;
+use crate::version::is_finalized;
+use crate::version::known::ACCESS_VERSION;
 use crate::{Outcome, Rejection, key};
 
 const PROVIDER_ID_BYTES_MAX: usize = 255;
@@ -66,6 +68,7 @@ impl LedgerView<'_> {
     /// Why a reserved sale must not be sent.
     fn obstacle(&self, sale: &Sale, now_ms: u64) -> ViewResult<Option<&'static str>> {
         let present = self.destination(&sale.miner)?;
+        let is_unsigned = present.iter().any(|it| super::awaits_signature(&it.1));
         let present = present.map(|(user_id, destination)| (user_id, destination.id));
         Ok(if now_ms >= sale.expires_at_ms {
             Some("it was not sent within 24 hours")
@@ -73,6 +76,8 @@ impl LedgerView<'_> {
             Some("the address is on hold")
         } else if present != Some((sale.user_id, sale.destination_id)) {
             Some("the destination was changed or removed")
+        } else if is_unsigned {
+            Some("the destination awaits the wallet's signature")
         } else if !is_offered(&self.gateway_settings()?, sale.provider()) {
             Some("the provider is no longer offered")
         } else {
@@ -103,21 +108,36 @@ pub(crate) fn attempt(ledger: &mut Draft<'_>, command: &AttemptSale) -> Result<O
     Ok(Outcome::Done)
 }
 
+/// Whether a node of version 11 would drop a field or not know the result.
+pub(crate) fn needs_version_12(command: &NoteSale) -> bool {
+    command.result() == SaleResult::Retrying
+        || command.refunded_minor > 0
+        || command.attempt_without_effect > 0
+}
+
 pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome, Stop> {
     use {SaleResult as R, SaleState as S};
     check_term(ledger, command.term)?;
     let mut sale = find(ledger, command.sale_id)?;
     let (from, result) = (sale.state(), command.result());
     // An earlier attempt without a response may have been carried out.
-    let is_only_attempt = (sale.attempts, sale.attempt_term) == (1, command.term);
+    let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
+        && sale.attempt_term == command.term;
+    let is_current = is_finalized(ledger, ACCESS_VERSION)?;
+    let has_come_back = matches!(
+        (from, result),
+        (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed)
+    );
     let to = match (from, result) {
+        _ if has_come_back && is_current => S::Paid,
+        _ if has_come_back => S::Reversed,
+        (S::Sending, R::Retrying) if is_current => S::Sending,
         (S::Reserved | S::Returned, R::Cancelled) => S::Returned,
         (S::Sending, R::Declined) if is_only_attempt => S::Returned,
         (S::Sending, R::Declined) | (S::Sending | S::Sent | S::Unknown, R::Unknown) => S::Unknown,
         (S::Sending | S::Sent, R::Sent) => S::Sent,
         (S::Sending | S::Sent | S::Paid, R::Paid) => S::Paid,
         (S::Sending | S::Sent, R::Failed) => S::Returned,
-        (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed) => S::Reversed,
         (S::Returned | S::Unknown, R::Declined)
         | (S::Returned | S::Reversed, R::Failed | R::Reversed) => from,
         _ => return Err(in_state("result", &sale).into()),
@@ -126,7 +146,16 @@ pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome
     let cites_payment = matches!(result, R::Sent | R::Paid | R::Failed | R::Reversed);
     let is_identified = !cites_payment || !sale.provider_id.is_empty();
     require(is_identified, "provider_id", "must not be empty")?;
+    if has_come_back && is_current {
+        refund::report(ledger, &mut sale, command.refunded_minor);
+    }
+    if result == R::Retrying && is_only_attempt && command.attempt_without_effect == sale.attempts {
+        sale.attempts_without_effect = sale.attempts;
+    }
     if from == to {
+        if is_current && matches!(to, S::Sending | S::Sent) {
+            set_reason(&mut sale, &command.reason);
+        }
         save(ledger, &sale)?;
     } else {
         let is_at_fault = command.is_destination_at_fault;
@@ -164,6 +193,7 @@ pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<O
         sale.provider_id.clear();
     }
     learn(&mut sale, &command.provider_id, 0)?;
+    refund::discard(ledger, &mut sale)?;
     enter(ledger, &mut sale, to, &command.reason, false)?;
     let summary = format!("{} changed from {before} to {after}", describe(&sale));
     record_audit(ledger, "resolve_sale", summary, &command.reason)?;

@@ -18,6 +18,8 @@ use crate::payouts::recovery;
 use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::store::{recount_sealed, sealing_key};
+use crate::version::is_finalized;
+use crate::version::known::ACCESS_VERSION;
 
 pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
     let missing = || invalid("sale_id", format!("sale {id} does not exist"));
@@ -74,7 +76,7 @@ pub(super) fn enter(
     let from = account_of(sale);
     sale.set_state(state);
     sale.changed_at_ms = ledger.time_ms;
-    reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].clone_into(&mut sale.reason);
+    set_reason(sale, reason);
     let to = account_of(sale);
     if from != to {
         move_coins(ledger, sale, from, to)?;
@@ -92,9 +94,17 @@ pub(super) fn enter(
     }
     if from != to && to != Account::Selling {
         destination::note_result(ledger, sale, is_destination_at_fault)?;
-        notify(ledger, sale)?;
+        let kind = match state {
+            SaleState::Paid => NoticeKind::PayoutSent,
+            _ => NoticeKind::PayoutFailed,
+        };
+        notify(ledger, sale, kind, (sale.amount_atomic, sale.net_minor))?;
     }
     save(ledger, sale)
+}
+
+pub(super) fn set_reason(sale: &mut Sale, reason: &str) {
+    reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].clone_into(&mut sale.reason);
 }
 
 fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -> Result<(), Stop> {
@@ -140,13 +150,19 @@ fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     )?)
 }
 
-/// If the pool has withdrawn what it bought, its fees replace it. The rest is an uncovered loss.
+/// If the pool has withdrawn what it bought, its fees replace it. Before version 12, the rest is an
+/// uncovered loss, which stops every payout.
 fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
     let mut left_atomic = amount_atomic;
     for source in [Account::Bought].into_iter().chain(SOURCES) {
         let part_atomic = ledger.account(source)?.min(left_atomic);
         ledger.transfer(source, Account::Exchanged, part_atomic)?;
         left_atomic -= part_atomic;
+    }
+    if left_atomic > 0 && is_finalized(ledger, ACCESS_VERSION)? {
+        let missing = ledger.coin.currency.amount(left_atomic);
+        let problem = format!("the bought coins and the fees are {missing} short of the sale");
+        return Err(invalid("to", problem).into());
     }
     let fits = left_atomic <= room_atomic(ledger)?;
     require(fits, "amount_atomic", "exceeds the maximum supply")?;
@@ -172,20 +188,21 @@ fn update_open(
 }
 
 /// Only the seller is notified: followers of the address must not learn the provider or the amount.
-fn notify(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+pub(super) fn notify(
+    ledger: &mut Draft<'_>,
+    sale: &Sale,
+    kind: NoticeKind,
+    (amount_atomic, amount_minor): (u64, u64),
+) -> Result<(), Stop> {
     let Some(user) = ledger.view().user(sale.user_id)? else {
         return Ok(());
     };
-    let kind = match sale.state() {
-        SaleState::Paid => NoticeKind::PayoutSent,
-        _ => NoticeKind::PayoutFailed,
-    };
     let fact = Fact {
         number: sale.id,
-        text: fiat_text(sale.net_minor, &sale.currency),
+        text: fiat_text(amount_minor, &sale.currency),
         provider: sale.provider,
         coin: ledger.coin.id.field(),
-        ..about(kind, &sale.miner, sale.amount_atomic)
+        ..about(kind, &sale.miner, amount_atomic)
     };
     tell(ledger, &user, fact)
 }

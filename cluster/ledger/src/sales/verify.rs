@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger as row;
 
-use super::is_open;
+use super::{is_open, unsettled_refund};
 use crate::command::{Account, SaleState};
 use crate::invariant::amount;
 use crate::reader::LedgerView;
@@ -21,6 +21,9 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
         count += 1;
         wanted.push((key::sale_key(&sale.key), sale.id));
         wanted.push((key::miner_sale(&sale.miner, sale.id), sale.id));
+        if unsettled_refund(&sale).is_some() {
+            wanted.push((key::refunded_sale(sale.id), sale.id));
+        }
         let amount_atomic = i128::from(sale.amount_atomic);
         if is_open(&sale) {
             open_ids.push(sale.id);

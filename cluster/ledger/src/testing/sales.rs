@@ -47,6 +47,15 @@ pub fn sample_destination(session: &str, miner: &str, provider: Provider, id: u6
     as_user(session, Change::SetDestination(destination))
 }
 
+/// The wallet's signature for a destination. The challenge depends only on the ID.
+pub fn sign_destination(miner: &str, destination_id: u64) -> Body {
+    Body::SignDestination(SignDestination {
+        miner: miner.into(),
+        destination_id,
+        challenge: [*b"fiat dst", destination_id.to_be_bytes()].concat(),
+    })
+}
+
 /// Ends the delay of a destination.
 pub fn confirm_destination(miner: &str, destination_id: u64) -> Body {
     Body::ConfirmDestination(ConfirmDestination {
@@ -99,6 +108,28 @@ pub fn resolve_sale(sale_id: u64, from: SaleState, to: SaleState) -> Body {
         from: from.into(),
         to: to.into(),
         provider_id: String::new(),
+        reason: "test".into(),
+    })
+}
+
+/// Reports that a part of payment `P` has come back, in all.
+pub fn note_refund(sale_id: u64, refunded_minor: u64) -> Body {
+    Body::NoteSale(NoteSale {
+        term: 1,
+        sale_id,
+        result: SaleResult::Reversed.into(),
+        provider_id: "P".into(),
+        refunded_minor,
+        ..NoteSale::default()
+    })
+}
+
+/// Settles a refund with coins of an account; `Unspecified` credits nothing.
+pub fn settle_refund(sale_id: u64, amount_minor: u64, source: Account) -> Body {
+    Body::SettleRefund(SettleRefund {
+        sale_id,
+        amount_minor,
+        source: source.into(),
         reason: "test".into(),
     })
 }

@@ -70,6 +70,10 @@ pub fn story() -> Vec<Body> {
     story.extend(super::sales::story(&story));
     story.extend(super::wallet_history::story());
     story.extend(super::wallet_move::story());
+    story.extend(super::destinations::story());
+    story.extend(super::refunds::story());
+    story.extend(super::payees::story());
+    story.extend(super::approvals::story());
     story
 }
 

@@ -23,6 +23,7 @@ enum Step {
     Attempt(usize),
     Note(usize, Told),
     Resolve(usize, State),
+    Settle(usize),
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -40,6 +41,7 @@ fn step() -> impl Strategy<Value = Step> {
         6 => back().prop_map(Step::Attempt),
         6 => (back(), told).prop_map(|(back, told)| Step::Note(back, told)),
         2 => (back(), state).prop_map(|(back, state)| Step::Resolve(back, state)),
+        2 => back().prop_map(Step::Settle),
     ]
 }
 
@@ -61,10 +63,18 @@ struct Sale {
     is_approved: bool,
     attempts: u32,
     first_ms: u64,
+    is_refunded: bool,
+    is_settled: bool,
+}
+
+impl Sale {
+    fn net(&self) -> u64 {
+        self.gross - 25 - self.gross / 100
+    }
 }
 
 fn is_back(state: State) -> bool {
-    matches!(state, State::Returned | State::Reversed)
+    state == State::Returned
 }
 
 /// The terms are those of `sample_gateway`, with a daily limit of 50,000.
@@ -78,7 +88,6 @@ struct Model {
     sellers: [Seller; 2],
     sales: Vec<Sale>,
     bought: u64,
-    loss: u64,
 }
 
 impl Model {
@@ -122,6 +131,8 @@ impl Model {
                 is_approved: gross <= 10_000,
                 attempts: 0,
                 first_ms: 0,
+                is_refunded: false,
+                is_settled: false,
             });
         }
         is_possible
@@ -172,7 +183,10 @@ impl Model {
             Told::Paid if is_underway || state == State::Paid => State::Paid,
             Told::Failed | Told::Reversed if is_back(state) => state,
             Told::Failed if is_underway => State::Returned,
-            Told::Failed | Told::Reversed if is_underway || state == State::Paid => State::Reversed,
+            Told::Failed | Told::Reversed if is_underway || state == State::Paid => {
+                self.sales[place].is_refunded = true;
+                State::Paid
+            }
             Told::Unknown if is_underway || state == State::Unknown => State::Unknown,
             _ => return false,
         };
@@ -187,12 +201,28 @@ impl Model {
         let is_allowed = match to {
             State::Unknown => matches!(state, State::Sending | State::Sent),
             State::Paid => state == State::Unknown || is_back(state) && attempts > 0,
-            _ => matches!(state, State::Reserved | State::Unknown | State::Paid),
+            _ if state == State::Paid => {
+                !self.sales[place].is_settled && self.sales[place].amount <= self.bought
+            }
+            _ => matches!(state, State::Reserved | State::Unknown),
         };
         if is_allowed {
             self.enter(place, to, false);
         }
         is_allowed
+    }
+
+    fn settle(&mut self, place: usize) -> bool {
+        let sale = &mut self.sales[place];
+        let value = u128::from(sale.net()) * self.scale / u128::from(self.price.0);
+        let amount = sale.amount.min(value as u64);
+        let is_possible = sale.is_refunded && self.now_ms < self.price.1 && amount <= self.bought;
+        if is_possible && !sale.is_settled {
+            sale.is_settled = true;
+            self.bought -= amount;
+            self.sellers[sale.miner].credited += amount;
+        }
+        sale.is_settled
     }
 
     fn enter(&mut self, place: usize, to: State, is_at_fault: bool) {
@@ -208,8 +238,8 @@ impl Model {
             seller.next_ms = self.now_ms + DAY_MS;
             seller.returns += u32::from(is_at_fault);
             if from == State::Paid {
-                self.loss += sale.amount.saturating_sub(self.bought);
-                self.bought = self.bought.saturating_sub(sale.amount);
+                self.bought -= sale.amount;
+                sale.is_refunded = false;
             }
         }
     }
@@ -225,8 +255,7 @@ impl Model {
                 (credit(MINERS[miner], amount), true)
             }
             Step::Withdraw => {
-                let amount = self.bought.saturating_sub(self.loss);
-                self.bought -= amount;
+                let amount = std::mem::take(&mut self.bought);
                 (
                     move_funds(Account::Bought, Account::Reserve, amount),
                     amount > 0,
@@ -263,6 +292,11 @@ impl Model {
                     self.resolve(place, to),
                 )
             }
+            Step::Settle(back) => {
+                let (place, id) = find(back)?;
+                let net = self.sales[place].net();
+                (settle_refund(id, net, Account::Bought), self.settle(place))
+            }
         })
     }
 
@@ -291,11 +325,12 @@ impl Model {
                 assert_eq!(
                     view.is_paid_in_fiat(address).unwrap(),
                     self.sellers[place].returns < 2
+                        && view.time_ms().unwrap() < self.price.1 + DAY_MS
                 );
             }
             let accounts = view.accounts().unwrap();
             assert_eq!(accounts.bought_atomic, u128::from(self.bought));
-            assert_eq!(accounts.reconciled_atomic, u128::from(self.loss));
+            assert_eq!(accounts.reconciled_atomic, 0);
         });
     }
 }
@@ -321,6 +356,7 @@ fn start(has_12_decimals: bool, currency: &str) -> Books {
         books.work(miner, &["w"]);
         books.own("s", miner);
         books.done(sample_destination("s", miner, Provider::Paypal, 1));
+        books.done(sign_destination(miner, 1));
         books.done(confirm_destination(miner, 1));
     }
     books

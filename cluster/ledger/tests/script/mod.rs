@@ -242,6 +242,7 @@ impl World {
             "gateway" | "price" | "destination" | "sell" | "attempt" | "note" | "resolve" => {
                 self.sale_command(verb, words)?
             }
+            "consent" | "settle-refund" => self.sale_command(verb, words)?,
             _ => self.payout_command(verb, words)?,
         })
     }

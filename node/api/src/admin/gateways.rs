@@ -62,6 +62,7 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
     let used_minor = view.sales_taken_minor(now_ms)?;
     let remaining_minor = terms.daily_limit_minor.saturating_sub(used_minor);
     let open_sales = view.open_sales()?.into_iter().map(SaleDetail::from);
+    let refunded_sales = view.refunded_sales()?.into_iter().map(SaleDetail::from);
     Ok(GatewayStatus {
         source,
         terms: GatewayTerms::read(view, now_ms)?,
@@ -73,6 +74,7 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
         },
         gateways,
         open_sales: open_sales.collect(),
+        refunded_sales: refunded_sales.collect(),
     })
 }
 

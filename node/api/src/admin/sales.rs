@@ -4,8 +4,11 @@ use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ApproveSale, RecordSale, ResolveSale, SaleState};
+use raftpool_ledger::command::{
+    Account, ApproveSale, RecordSale, ResolveSale, SaleState, SettleRefund,
+};
 use raftpool_ledger::sales::parse_fiat;
+use raftpool_ledger::view::account_of_name;
 
 use super::body::{Answer, Given, address_of, of_body};
 use super::changes::{Admin, Author, Peer};
@@ -13,12 +16,14 @@ use super::gateways::propose;
 use super::sales_export;
 use crate::dto::PageBack;
 use crate::dto::admin::Changed;
-use crate::dto::gateway::{SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage};
+use crate::dto::gateway::{
+    RefundSettlement, SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage,
+};
 use crate::parameters::{Asked, Rows, takes};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::trimmed;
+use crate::typed::{shorten, trimmed};
 
 pub(super) fn router() -> Router<Admin> {
     Router::new()
@@ -27,6 +32,7 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::APPROVE_SALE.path(), post(approve))
         .route(paths::REJECT_SALE.path(), post(reject))
         .route(paths::RESOLVE_SALE.path(), post(resolve))
+        .route(paths::SETTLE_REFUND.path(), post(settle))
         .route(paths::RECORD_SALE.path(), post(record))
 }
 
@@ -117,6 +123,35 @@ async fn resolve(
     propose(&admin, &author, body).await
 }
 
+/// `POST /admin/v1/sales/settle`
+async fn settle(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: Given<RefundSettlement>,
+) -> Answer<Changed> {
+    let request = of_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let source = match &request.from {
+        None => Account::Unspecified,
+        Some(name) => account_of_name(name).ok_or_else(|| {
+            let detail = format!("from: unknown account \"{}\"", shorten(name));
+            Problem::new(problem::BAD_BODY, detail)
+        })?,
+    };
+    let sale_id = request.sale_id;
+    admin.catch_up().await?;
+    let found = admin.reader.read(None, move |view| view.sale(sale_id));
+    let missing = || format!("sale {sale_id} does not exist");
+    let sale = found.await?.or_not_found(missing)?.value;
+    let body = Body::SettleRefund(SettleRefund {
+        sale_id,
+        amount_minor: minor("amount", &request.amount, &sale.currency)?,
+        source: source.into(),
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}
+
 /// `POST /admin/v1/sales/record`
 async fn record(
     State(admin): State<Admin>,
@@ -126,10 +161,7 @@ async fn record(
     let request = of_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let currency = trimmed(&request.currency).to_ascii_uppercase();
-    let net_minor = parse_fiat(trimmed(&request.net), &currency).ok_or_else(|| {
-        let detail = "net: expected an amount with the currency's decimals, such as 12.34";
-        Problem::new(problem::BAD_BODY, detail)
-    })?;
+    let net_minor = minor("net", &request.net, &currency)?;
     let body = Body::RecordSale(RecordSale {
         provider: request.provider.known("provider")?.into(),
         key: trimmed(&request.key).to_owned(),
@@ -143,4 +175,11 @@ async fn record(
         reason: request.reason,
     });
     propose(&admin, &author, body).await
+}
+
+fn minor(field: &str, typed: &str, currency: &str) -> Answer<u64> {
+    parse_fiat(trimmed(typed), currency).ok_or_else(|| {
+        let expected = "an amount with the currency's decimals, such as 12.34";
+        Problem::new(problem::BAD_BODY, format!("{field}: expected {expected}"))
+    })
 }

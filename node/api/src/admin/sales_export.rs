@@ -2,6 +2,7 @@
 //!
 //! A sale is listed in the month in which it was paid. If it is taken back later, a second row with
 //! negative amounts is listed in that month, so that a reversal does not change a closed month.
+//! A refund is listed in the same way, in the month in which it was settled.
 
 use axum::Json;
 use axum::extract::State;
@@ -10,7 +11,7 @@ use jiff::Timestamp;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::price::format_nano;
-use raftpool_ledger::sales::{Sale, fiat_value, provider_name};
+use raftpool_ledger::sales::{Refund, Sale, fiat_value, provider_name};
 
 use super::body::Answer;
 use super::changes::Admin;
@@ -94,7 +95,9 @@ fn table(
     for sale in sales.iter().filter(|sale| sale.paid_at_ms > 0) {
         let is_reversed = sale.state() != SaleState::Paid;
         let reversal = is_reversed.then(|| row(sale, coin, true));
-        for cells in reversal.into_iter().chain([row(sale, coin, false)]) {
+        let settled = sale.refunds.iter().rev().filter(|it| it.settled_at_ms > 0);
+        let refunds = settled.map(|refund| refund_row(sale, coin, refund));
+        for cells in refunds.chain(reversal).chain([row(sale, coin, false)]) {
             if cells[0].starts_with(month) {
                 table.write_record(cells.iter().map(String::as_str))?;
             }
@@ -113,13 +116,14 @@ fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
         let sign = if minor == 0 { "" } else { sign };
         format!("{sign}{}", fiat_value(minor, &sale.currency))
     };
+    let coin_sign = if sale.amount_atomic == 0 { "" } else { sign };
     [
         time(at_ms),
         event.to_owned(),
         sale.id.to_string(),
         sale.miner.clone(),
         coin.symbol().to_owned(),
-        format!("{sign}{}", coin.amount(sale.amount_atomic).fixed()),
+        format!("{coin_sign}{}", coin.amount(sale.amount_atomic).fixed()),
         sale.currency.clone(),
         match sale.price_nano {
             0 => String::new(),
@@ -134,6 +138,22 @@ fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
         sale.provider_id.clone(),
         sale.key.clone(),
     ]
+}
+
+/// The pool keeps its fee and the spread, so the row reverses a purchase without either.
+fn refund_row(sale: &Sale, coin: Currency, refund: &Refund) -> [String; 16] {
+    let purchase = Sale {
+        changed_at_ms: refund.settled_at_ms,
+        amount_atomic: refund.credited_atomic,
+        net_minor: refund.amount_minor,
+        price_nano: 0,
+        spread_bps: 0,
+        fee_minor: 0,
+        ..sale.clone()
+    };
+    let mut cells = row(&purchase, coin, true);
+    cells[1] = "refunded".to_owned();
+    cells
 }
 
 /// RFC 3339 in UTC, which begins with the month.

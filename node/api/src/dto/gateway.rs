@@ -25,6 +25,9 @@ pub struct GatewayStatus {
     pub gateways: Vec<GatewayState>,
     /// The open sales, oldest first.
     pub open_sales: Vec<SaleDetail>,
+    /// The paid sales whose refund waits for an operator, oldest first; at most 256.
+    #[serde(default)]
+    pub refunded_sales: Vec<SaleDetail>,
 }
 
 /// Today's budget (UTC), as decimal strings in the currency of the terms.
@@ -132,6 +135,24 @@ pub struct SaleResolution {
     /// The provider's ID of the payment.
     #[serde(default)]
     pub provider_id: Option<String>,
+}
+
+/// Request body of `POST /admin/v1/sales/settle`.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RefundSettlement {
+    /// Author of the change.
+    #[serde(default)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Sale ID.
+    pub sale_id: u64,
+    /// The unsettled amount, such as "12.34"; the request is rejected if the ledger has another one.
+    pub amount: String,
+    /// Name of the ledger account that pays its value in coins; without it, nothing is credited.
+    #[serde(default)]
+    pub from: Option<String>,
 }
 
 /// Request body of `POST /admin/v1/sales/record`: a completed payment that the ledger lacks.

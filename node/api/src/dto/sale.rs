@@ -60,10 +60,12 @@ pub struct PayoutMethod {
     pub destination: Option<String>,
     /// End of the waiting period, until which the address is paid on chain; null once it is over.
     pub effective_at_ms: Option<u64>,
+    /// Whether the address is paid on chain until its wallet signs for the destination.
+    pub awaits_signature: bool,
     /// The sale that is due now; null if there is none.
     pub quote: Option<SaleQuote>,
-    /// Why no sale is due: `no_destination`, `not_offered`, `pending`, `paused`, `held`, `open`,
-    /// `waiting`, `no_price`, `daily_limit` or `below_minimum`; null if one is due.
+    /// Why no sale is due: `no_destination`, `not_offered`, `pending`, `unsigned`, `paused`,
+    /// `held`, `open`, `waiting`, `no_price`, `daily_limit` or `below_minimum`; null if one is due.
     pub obstacle: Option<String>,
 }
 
@@ -110,8 +112,24 @@ pub struct SaleReceipt {
     pub paid_at_ms: Option<u64>,
     /// The provider's ID of the payment; null until it is known.
     pub provider_id: Option<String>,
-    /// Why the sale entered its status; may be empty.
+    /// Why the sale has its status; may be empty.
     pub reason: String,
+    /// The money that has come back since the sale was paid, oldest first.
+    #[serde(default)]
+    pub refunds: Vec<SaleRefund>,
+}
+
+/// Money of a paid sale that the recipient or the provider has sent back.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SaleRefund {
+    /// The amount, in the sale's currency.
+    pub amount: String,
+    /// Time at which the pool learned of it.
+    pub reported_at_ms: u64,
+    /// Time at which an operator settled it; null until then.
+    pub settled_at_ms: Option<u64>,
+    /// Amount of the coin that was credited for it.
+    pub credited_atomic: Decimal,
 }
 
 /// Request body of `PUT /api/v1/account/addresses/{address}/payout-method`.
@@ -196,7 +214,14 @@ impl SaleQuote {
 impl From<Sale> for SaleReceipt {
     fn from(sale: Sale) -> Self {
         let value = |minor| fiat_value(minor, &sale.currency);
+        let refunds = sale.refunds.iter().map(|refund| SaleRefund {
+            amount: value(refund.amount_minor),
+            reported_at_ms: refund.reported_at_ms,
+            settled_at_ms: time_ms(refund.settled_at_ms),
+            credited_atomic: refund.credited_atomic.into(),
+        });
         Self {
+            refunds: refunds.collect(),
             id: sale.id,
             provider: sale.provider().into(),
             status: sale.state().into(),

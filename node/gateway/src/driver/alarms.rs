@@ -20,7 +20,7 @@ pub enum AlarmKind {
     Unavailable,
     /// The gateway is paused.
     Paused,
-    /// A sale has an unknown outcome, or has had none for too long.
+    /// A sale has an unknown outcome, has had none for too long, or has an unsettled refund.
     Unresolved,
     /// A sale waits for approval.
     ApprovalWanted,
@@ -66,8 +66,21 @@ impl Driver {
             false => format!("paused: {}", gateway.reason),
         });
         let obstacle = self.obstacle(open).filter(|_| snapshot.is_needed());
-        let unresolved = named("sales without a known outcome", open, is_unresolved);
-        let unapproved = named("sales that need approval", open, awaits_approval);
+        let unknown = open.iter().filter(|sale| is_unresolved(sale));
+        let refunded = snapshot.refunded.iter().map(|sale| sale.id);
+        let unrecorded = self.tenure.unrecorded_refunds.iter();
+        let unresolved = [
+            named("sales without a known outcome", unknown.map(with_reason)),
+            named("sales with an unsettled refund", refunded),
+            named(
+                "refunded sales that wait for the upgrade to be finalized",
+                unrecorded,
+            ),
+        ];
+        let unresolved = unresolved.into_iter().flatten();
+        let unresolved = unresolved.reduce(|all, more| format!("{all}; {more}"));
+        let unapproved = open.iter().filter(|sale| awaits_approval(sale));
+        let unapproved = named("sales that need approval", unapproved.map(|sale| sale.id));
         let found = [
             (AlarmKind::Unavailable, obstacle),
             (AlarmKind::Paused, paused),
@@ -104,9 +117,15 @@ impl Driver {
     }
 }
 
-fn named(heading: &str, sales: &[Sale], is_wanted: impl Fn(&Sale) -> bool) -> Option<String> {
-    let wanted = sales.iter().filter(|sale| is_wanted(sale));
-    let mut ids: Vec<String> = wanted.map(|sale| sale.id.to_string()).collect();
+fn with_reason(sale: &Sale) -> String {
+    match sale.reason.as_str() {
+        "" => sale.id.to_string(),
+        reason => format!("{} [{reason}]", sale.id),
+    }
+}
+
+fn named(heading: &str, sales: impl Iterator<Item = impl ToString>) -> Option<String> {
+    let mut ids: Vec<String> = sales.map(|sale| sale.to_string()).collect();
     if ids.len() > NAMED_MAX {
         let more = ids.split_off(NAMED_MAX).len();
         ids.push(format!("and {more} more"));

@@ -2,7 +2,8 @@
 //!
 //! Each run judges what happened since the previous one, up to the time for which the list is complete.
 //! A period with differences is judged again until it is clean or an operator resumes the gateway.
-//! Reversals are looked for in a longer period. Keys of other coins and other pools are ignored.
+//! Refunds are looked for in a longer period. They are not differences, because any recipient can cause
+//! one. Keys of other coins and other pools are ignored.
 //! `keyless.rs` handles payments that are listed without a key.
 
 use std::collections::BTreeMap;
@@ -11,12 +12,13 @@ use std::ops::Range;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
-    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, provider_name, state_name,
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, provider_name, refunded_minor,
+    state_name,
 };
 
 use super::send::{fee_minor, net_amount};
 use super::{Driver, Snapshot, Step, keyless};
-use crate::{DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
+use crate::{Attribution, DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
 
 const INTERVAL_MS: u64 = DAY_MS;
 /// The interval after a failure, and while differences or a restore keep the gateway paused.
@@ -33,8 +35,6 @@ struct Comparison<'a> {
     period: Range<u64>,
     /// Whether the ledger may have lost sales.
     is_restored: bool,
-    /// An operator has accepted the partial reversals before this time.
-    waived_until_ms: u64,
 }
 
 impl Driver {
@@ -80,7 +80,6 @@ impl Driver {
             provider,
             period: since_ms..until_ms,
             is_restored: gateway.must_reconcile,
-            waived_until_ms: gateway.waived_until_ms,
         };
         let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
         for payment in &listing.payments {
@@ -96,6 +95,7 @@ impl Driver {
             gateway,
             since_ms,
         ));
+        self.tenure.unrecorded_refunds.clear();
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
             differences.extend(difference);
@@ -141,7 +141,11 @@ impl Driver {
     }
 
     /// Compares the payments that have one key with the ledger, and returns the difference.
-    async fn compare(&self, run: &Comparison<'_>, payments: &[&Listed]) -> Step<Option<String>> {
+    async fn compare(
+        &mut self,
+        run: &Comparison<'_>,
+        payments: &[&Listed],
+    ) -> Step<Option<String>> {
         let live: Vec<&Listed> = payments.iter().copied().filter(|it| is_live(it)).collect();
         let Some(payment) = live.first().or(payments.first()).copied() else {
             return Ok(None);
@@ -160,6 +164,10 @@ impl Driver {
             None => is_new,
         };
         if is_lost && run.is_restored && self.record(payment, sale.as_ref()).await? {
+            let recorded = self.view(|view| view.sale_by_key(key))?;
+            if let Some(sale) = recorded.filter(|it| it.state() == SaleState::Paid) {
+                self.compare_refunds(&sale, payment).await?;
+            }
             return Ok(None);
         }
         match sale {
@@ -173,7 +181,7 @@ impl Driver {
     }
 
     async fn compare_sale(
-        &self,
+        &mut self,
         run: &Comparison<'_>,
         sale: &Sale,
         payment: &Listed,
@@ -184,13 +192,18 @@ impl Driver {
         // The list may not reflect a later change yet.
         let is_settled = sale.changed_at_ms < period.end;
         let is_different = match (state, payment.status) {
-            (SaleState::Sent, _) | (SaleState::Paid, Status::Returned | Status::Reversed) => {
-                return self.refresh(run, sale, payment).await;
+            (SaleState::Sent, _) => {
+                self.refresh(run, sale, payment).await?;
+                false
             }
             (SaleState::Paid, _) if !is_same_amount => is_new,
             (SaleState::Paid, _) => {
-                self.compare_fee(sale, payment).await?;
-                return Ok(partial_reversal(run, sale, payment));
+                self.compare_refunds(sale, payment).await?;
+                // PayPal may give back a part of its fee with a refund.
+                if is_live(payment) && payment.partial_reversal.is_none() {
+                    self.compare_fee(sale, payment).await?;
+                }
+                false
             }
             // These coins are back in a balance, from which they could be paid again.
             (SaleState::Returned, Status::Paid) => is_new,
@@ -201,6 +214,30 @@ impl Driver {
             _ => false,
         };
         Ok(is_different.then(|| difference(sale, payment)))
+    }
+
+    /// Records what has come back of a paid sale. The list is enough evidence, because no coins move
+    /// before an operator has checked it.
+    async fn compare_refunds(&mut self, sale: &Sale, payment: &Listed) -> Step {
+        let part = payment.partial_reversal.as_ref();
+        let total_minor = match is_live(payment) {
+            true => part.and_then(|it| it.minor(fiat_decimals(&sale.currency))),
+            false => Some(sale.net_minor),
+        };
+        let Some(total_minor) = total_minor.filter(|it| *it > refunded_minor(sale)) else {
+            return Ok(());
+        };
+        tracing::warn!(sale_id = sale.id, "a payment has come back");
+        if !self.is_finalized()? {
+            self.tenure.unrecorded_refunds.insert(sale.id);
+            return Ok(());
+        }
+        let note = NoteSale {
+            provider_id: missing_id(sale, payment),
+            refunded_minor: total_minor,
+            ..self.result(sale, SaleResult::Reversed, "")
+        };
+        self.note(note).await
     }
 
     /// Records the fee that the provider lists, and pauses the gateway if it had reported another one.
@@ -222,27 +259,17 @@ impl Driver {
             self.pause_for(sale, &reason).await?;
         }
         let note = NoteSale {
-            // An operator may have resolved the sale without an ID.
-            provider_id: match sale.provider_id.is_empty() {
-                true => payment.reference.clone(),
-                false => String::new(),
-            },
+            provider_id: missing_id(sale, payment),
             provider_fee_minor: listed_minor,
             ..self.result(sale, SaleResult::Paid, "")
         };
         self.note(note).await
     }
 
-    /// Brings a sale up to date. The list counts only if the payment cannot be looked up.
-    async fn refresh(
-        &self,
-        run: &Comparison<'_>,
-        sale: &Sale,
-        payment: &Listed,
-    ) -> Step<Option<String>> {
-        let is_paid = sale.state() == SaleState::Paid;
-        if !is_paid && payment.status == Status::Pending {
-            return Ok(None);
+    /// Brings a sent sale up to date. The list counts only if the payment cannot be looked up.
+    async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Step {
+        if payment.status == Status::Pending {
+            return Ok(());
         }
         let record = match run.provider.look_up(&sale.provider_id).await {
             Ok(Some(record)) => record,
@@ -252,15 +279,13 @@ impl Driver {
                 payment: None,
                 status: payment.status,
                 fee: payment.fee.clone(),
-                is_pool_at_fault: false,
+                cause: String::new(),
+                attribution: Attribution::Nobody,
             },
-            // Polling will try again, but nothing polls a paid sale.
-            Err(_) => return Ok(is_paid.then(|| difference(sale, payment))),
+            // Polling will try again.
+            Err(_) => return Ok(()),
         };
-        if !is_paid || record.status != Status::Paid {
-            self.conclude(sale, &record).await?;
-        }
-        Ok(None)
+        self.conclude(sale, &record).await
     }
 
     /// Records a payment that a restored ledger lacks, and returns whether that succeeded.
@@ -276,8 +301,9 @@ impl Driver {
         };
         let state = match payment.status {
             Status::Pending | Status::Unclaimed => SaleState::Sent,
-            Status::Paid => SaleState::Paid,
-            Status::Returned | Status::Reversed => SaleState::Returned,
+            // Returning the coins of a refund would give them back at the old price.
+            Status::Paid | Status::Reversed => SaleState::Paid,
+            Status::Returned => SaleState::Returned,
         };
         let record = RecordSale {
             provider: self.parts.id.into(),
@@ -311,16 +337,12 @@ fn unlisted(
         .collect()
 }
 
-/// The sale stays paid, because only an operator can decide what the miner is owed.
-fn partial_reversal(run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Option<String> {
-    let reversal = payment.partial_reversal.as_ref()?;
-    let is_new = reversal.latest_ms.max(sale.changed_at_ms) >= run.period.start;
-    (is_new && reversal.latest_ms >= run.waived_until_ms).then(|| {
-        format!(
-            "sale {} is paid, but the provider has reversed {} of {}",
-            sale.id, reversal.amount, payment.amount
-        )
-    })
+/// An operator may have resolved a sale without an ID. An empty one keeps the sale's own.
+fn missing_id(sale: &Sale, payment: &Listed) -> String {
+    match sale.provider_id.is_empty() {
+        true => payment.reference.clone(),
+        false => String::new(),
+    }
 }
 
 /// Whether the recipient has the money or may still get it.

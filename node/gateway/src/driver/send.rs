@@ -1,16 +1,19 @@
 //! Takes one open sale a step further.
 //!
 //! Coins return to the balance only on proof that nothing was paid: the rejection of a sale's only
-//! attempt, or the provider's own record of the payment. Anything else is repeated under the same key
-//! while the provider keeps it, and then left to an operator.
+//! attempt that can have had an effect, or the provider's own record of the payment. Anything else is
+//! repeated under the same key while the provider keeps it, and then left to an operator.
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult, SaleState};
+use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult};
 use raftpool_ledger::sales::{Sale, SaleStep, fiat_decimals};
 use raftpool_secrets::Purpose;
 
 use super::{Driver, Step};
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money, Payment, Provider, ProviderError, Record, Status};
+use crate::{
+    Attribution, DAY_MS, HOUR_MS, MINUTE_MS, Money, Payment, Provider, ProviderError, Record,
+    Status,
+};
 
 const RETRY_FIRST_MS: u64 = 5_000;
 const RETRY_MAX_MS: u64 = 10 * MINUTE_MS;
@@ -57,7 +60,9 @@ impl Driver {
     pub(super) fn payment(&self, sale: &Sale) -> Option<Payment> {
         let (keys, user) = (self.parts.keys.as_ref()?, sale.user_id.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &sale.sealed_destination);
+        let branded = self.view(|view| view.branding_name()).ok().flatten();
         Some(Payment {
+            sender: branded.unwrap_or_else(|| self.parts.pool_name.clone()),
             key: sale.key.clone(),
             destination: String::from_utf8(plain.ok()?).ok()?,
             amount: net_amount(sale)?,
@@ -91,7 +96,7 @@ impl Driver {
             .count_attempt(self.parts.id, response.as_ref().err());
         match response {
             Ok(reference) => self.accepted(&*provider, sale, &reference).await,
-            Err(error) => self.failed(sale, error).await,
+            Err(error) => self.failed(sale, attempt, error).await,
         }
     }
 
@@ -100,7 +105,7 @@ impl Driver {
         match provider.find(&sale.key).await {
             Ok(None) => return Ok(false),
             Ok(Some(reference)) => self.accepted(provider, sale, &reference).await?,
-            Err(ProviderError::KeyUsed) => self.failed(sale, ProviderError::KeyUsed).await?,
+            Err(error @ ProviderError::KeyUsed) => self.failed(sale, sale.attempts, error).await?,
             // The rejection of a search says nothing about the payment.
             Err(error) => return Err(error.into()),
         }
@@ -119,14 +124,26 @@ impl Driver {
         }
     }
 
-    async fn failed(&self, sale: &Sale, error: ProviderError) -> Step {
+    async fn failed(&self, sale: &Sale, attempt: u32, error: ProviderError) -> Step {
         let reason = error.to_string();
+        let is_only_attempt = attempt == sale.attempts_without_effect + 1;
         let (result, is_destination_at_fault) = match error {
-            ProviderError::Unavailable(_) | ProviderError::Unknown(_) => return Err(error.into()),
-            ProviderError::Denied(_) => return self.pause_for(sale, &reason).await,
-            // The ledger returns the coins only if this was the only attempt.
+            ProviderError::Unavailable(_) | ProviderError::Unknown(_) => {
+                let had_no_effect = matches!(error, ProviderError::Unavailable(_));
+                self.retrying(sale, &reason, had_no_effect.then_some(attempt))
+                    .await?;
+                return Err(error.into());
+            }
+            // A retry can still find an earlier attempt's payment once access is restored.
+            ProviderError::Denied(_) if !is_only_attempt => {
+                self.pause_for(sale, &reason).await?;
+                return self.retrying(sale, &reason, Some(attempt)).await;
+            }
+            // The ledger returns the coins only if no other attempt can have had an effect.
             ProviderError::Rejected(_) => (SaleResult::Declined, true),
-            ProviderError::InsufficientFunds => (SaleResult::Declined, false),
+            ProviderError::Denied(_)
+            | ProviderError::Account(_)
+            | ProviderError::InsufficientFunds => (SaleResult::Declined, false),
             ProviderError::KeyUsed => (SaleResult::Unknown, false),
         };
         if !is_destination_at_fault {
@@ -135,6 +152,18 @@ impl Driver {
         let note = NoteSale {
             is_destination_at_fault,
             ..self.result(sale, result, &reason)
+        };
+        self.note(note).await
+    }
+
+    /// Records why an attempt failed, and its number if it certainly created no payment.
+    async fn retrying(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
+        if !self.is_finalized()? {
+            return Ok(());
+        }
+        let note = NoteSale {
+            attempt_without_effect: without_effect.unwrap_or(0),
+            ..self.result(sale, SaleResult::Retrying, reason)
         };
         self.note(note).await
     }
@@ -156,41 +185,43 @@ impl Driver {
         Ok(cancelled?)
     }
 
-    /// Records what the provider says about a sale that it has accepted.
+    /// Records what the provider says about an open sale that it has accepted.
     pub(super) async fn conclude(&self, sale: &Sale, record: &Record) -> Step {
-        let was_paid = sale.state() == SaleState::Paid;
-        let (result, reason, needs_operator) = match record.status {
+        let is_finalized = self.is_finalized()?;
+        let (result, reason, needs_operator) = match (record.status, record.attribution) {
             _ if !self.is_of(sale, record) => {
                 let reason = "the provider has a different payment under this key";
-                (SaleResult::Unknown, reason, true)
+                (SaleResult::Unknown, reason.to_owned(), true)
             }
-            Status::Pending | Status::Unclaimed => return Ok(()),
-            Status::Paid => (SaleResult::Paid, "", false),
-            Status::Returned if !was_paid && record.is_pool_at_fault => (
-                SaleResult::Failed,
-                "the provider could not pay from the pool's account",
-                true,
-            ),
-            Status::Returned if !was_paid => (
-                SaleResult::Failed,
-                "the payment failed or was not claimed",
-                false,
-            ),
-            Status::Returned | Status::Reversed => (
-                SaleResult::Reversed,
-                "the provider reversed the payment",
-                true,
-            ),
+            (Status::Pending | Status::Unclaimed, _) => {
+                let reason = explained("the provider has not completed the payment", record);
+                if !is_finalized || record.cause.is_empty() || reason == sale.reason {
+                    return Ok(());
+                }
+                (SaleResult::Sent, reason, false)
+            }
+            (Status::Reversed, _) if is_finalized => (SaleResult::Reversed, String::new(), false),
+            // An older ledger would return the coins of a reversal; the reconciliation reports it.
+            (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),
+            (Status::Returned, Attribution::Pool) => {
+                let reason = explained("the pool's account cannot make the payment", record);
+                (SaleResult::Failed, reason, true)
+            }
+            (Status::Returned, _) => {
+                let reason = explained("the payment failed or was not claimed", record);
+                (SaleResult::Failed, reason, false)
+            }
         };
         // First, so that a crash between the two commands cannot lose the alarm.
         if needs_operator {
-            self.pause_for(sale, reason).await?;
+            self.pause_for(sale, &reason).await?;
         }
         let note = NoteSale {
             provider_id: record.reference.clone(),
             provider_fee_minor: fee_minor(record.fee.as_ref(), &sale.currency),
-            is_destination_at_fault: result == SaleResult::Failed && !needs_operator,
-            ..self.result(sale, result, reason)
+            is_destination_at_fault: result == SaleResult::Failed
+                && record.attribution == Attribution::Destination,
+            ..self.result(sale, result, &reason)
         };
         self.note(note).await
     }
@@ -226,6 +257,13 @@ impl Driver {
             tracing::info!(sale_id, ?result, "sale updated");
         }
         Ok(())
+    }
+}
+
+fn explained(reason: &str, record: &Record) -> String {
+    match record.cause.as_str() {
+        "" => reason.to_owned(),
+        cause => format!("{reason} ({cause})"),
     }
 }
 

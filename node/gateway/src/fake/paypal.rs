@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 
 use super::{CLIENT_ID, FakePayment, FakeRequest, FakeResponse, Fault, SECRET, State};
 use crate::paypal::{date, parse_date};
-use crate::{DAY_MS, HOUR_MS, Status};
+use crate::{DAY_MS, HOUR_MS, Money, Status};
 
 const KEY_LIFETIME_MS: u64 = 30 * DAY_MS;
 const UNCLAIMED_LIFETIME_MS: u64 = 30 * DAY_MS;
 const TOKEN_LIFETIME_MS: u64 = 9 * HOUR_MS;
 const HISTORY_DELAY_MS: u64 = 3 * HOUR_MS;
+const ROWS_MAX: usize = 10_000;
 
 pub(super) fn handle(
     state: &mut State,
@@ -36,7 +37,9 @@ pub(super) fn handle(
         }
     }
     let segments: Vec<&str> = request.path.split('/').skip(1).collect();
+    let is_permitted = issued_ms >= Some(state.permitted_since_ms);
     let response = match (request.method.as_str(), segments.as_slice()) {
+        ("POST", _) if !is_permitted => Some(error(403, "REQUIRED_SCOPE_MISSING")),
         ("POST", ["v1", "payments", "payouts"]) => Some(create(state, &request.fields, fault)),
         ("GET", ["v1", "payments", "payouts", id]) => {
             state.position("BATCH", id).map(|at| batch(state, at))
@@ -72,6 +75,12 @@ fn create(state: &mut State, request: &Value, fault: Option<Fault>) -> FakeRespo
         (Some(Fault::Forbidden), _) => return error(403, "NOT_AUTHORIZED"),
         (Some(Fault::ErrorBefore), _) => return error(500, "INTERNAL_ERROR"),
         (Some(Fault::InsufficientFunds), _) => return error(422, "INSUFFICIENT_FUNDS"),
+        (Some(Fault::Named(status, name)), _) => return error(status, name),
+        (Some(Fault::InvalidField(field)), _) => {
+            let (status, mut body) = error(400, "VALIDATION_ERROR");
+            body["details"] = json!([{"field": field, "location": "body", "issue": "invalid"}]);
+            return (status, body);
+        }
         (Some(Fault::Invalid), _) | (_, None) => return error(400, "VALIDATION_ERROR"),
         (_, Some(payment)) => payment,
     };
@@ -149,7 +158,7 @@ fn header(state: &State, at: usize, status: &str) -> Value {
 
 fn batch(state: &State, at: usize) -> FakeResponse {
     let (status, items) = match state.payments[at].status {
-        Status::Pending => ("PENDING", Vec::new()),
+        Status::Pending if !state.items.contains_key(&at) => ("PENDING", Vec::new()),
         _ => ("SUCCESS", vec![item(state, at)]),
     };
     (
@@ -167,7 +176,8 @@ fn item(state: &State, at: usize) -> Value {
         Status::Returned => "RETURNED",
         Status::Reversed => "REVERSED",
     };
-    json!({
+    let (status, error_name) = state.items.get(&at).copied().unwrap_or((status, ""));
+    let mut item = json!({
         "payout_item_id": format!("ITEM{at}"),
         "payout_batch_id": format!("BATCH{at}"),
         "transaction_id": format!("TRANSACTION{at}"),
@@ -179,7 +189,11 @@ fn item(state: &State, at: usize) -> Value {
             "amount": {"currency": payment.currency, "value": payment.amount},
             "sender_item_id": payment.key,
         },
-    })
+    });
+    if !error_name.is_empty() {
+        item["errors"] = json!({"name": error_name, "message": "failed"});
+    }
+    item
 }
 
 fn cancel(state: &mut State, at: usize) -> FakeResponse {
@@ -200,9 +214,21 @@ fn history(state: &State, request: &FakeRequest) -> FakeResponse {
         return error(400, "INVALID_REQUEST");
     };
     let seconds = start_ms / 1_000..=end_ms.min(refreshed_ms) / 1_000;
-    let payments = state.payments.iter().enumerate();
-    let payments = payments.filter(|(_, payment)| seconds.contains(&(payment.created_ms / 1_000)));
-    let rows: Vec<Value> = payments.map(|(at, _)| row(state, at)).collect();
+    let is_within = |time_ms: u64| seconds.contains(&(time_ms / 1_000));
+    let rows: Vec<Value> = match request.field("transaction_type") {
+        "T0001" => (0..state.payments.len())
+            .filter(|at| is_within(state.payments[*at].created_ms))
+            .map(|at| row(state, at))
+            .collect(),
+        event => (0..state.reversals.len())
+            .filter(|at| is_within(state.reversals[*at].2))
+            .map(|at| reversal_row(state, at))
+            .filter(|row| row["transaction_info"]["transaction_event_code"] == event)
+            .collect(),
+    };
+    if rows.len() > state.rows_max.unwrap_or(ROWS_MAX) {
+        return error(400, "RESULTSET_TOO_LARGE");
+    }
     let size = request.number("page_size").unwrap_or(100).clamp(1, 500) as usize;
     let page = request.number("page").unwrap_or(1).max(1) as usize;
     let body = json!({
@@ -220,6 +246,7 @@ fn row(state: &State, at: usize) -> Value {
     let status = match payment.status {
         Status::Pending | Status::Unclaimed => "P",
         Status::Paid => "S",
+        Status::Returned if state.items.get(&at).is_some_and(|it| it.0 == "FAILED") => "D",
         Status::Returned | Status::Reversed => "V",
     };
     let mut info = json!({
@@ -236,6 +263,31 @@ fn row(state: &State, at: usize) -> Value {
     if !state.omits_keys {
         info["custom_field"] = json!(payment.key);
     }
+    json!({"transaction_info": info})
+}
+
+/// Refunds and reversals alternate, because they differ only in their event code.
+fn reversal_row(state: &State, at: usize) -> Value {
+    let (position, amount_minor, time_ms) = state.reversals[at];
+    let currency = &state.payments[position].currency;
+    let decimals = if has_cents(currency) { 2 } else { 0 };
+    let amount = Money::from_minor(currency, amount_minor, decimals);
+    let event = if at.is_multiple_of(2) {
+        "T1115"
+    } else {
+        "T1114"
+    };
+    let info = json!({
+        "transaction_id": format!("REVERSAL{at}"),
+        "paypal_reference_id": format!("TRANSACTION{position}"),
+        "transaction_event_code": event,
+        "transaction_status": "S",
+        "transaction_initiation_date": date(time_ms).replace('Z', "+0000"),
+        "transaction_amount": {
+            "currency_code": currency,
+            "value": amount.and_then(|it| it.text(decimals)),
+        },
+    });
     json!({"transaction_info": info})
 }
 

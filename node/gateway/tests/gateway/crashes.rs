@@ -77,10 +77,13 @@ async fn no_response_to_a_retry_returns_coins_that_the_first_attempt_paid_for() 
     for provider in PROVIDERS {
         for fault in FAULTS {
             run(provider, &[Fault::Hold, fault], None).await;
+            run(provider, &[Fault::RateLimit, Fault::Hold, fault], None).await;
+            run(provider, &[Fault::Hold, Fault::RateLimit, fault], None).await;
         }
     }
     // Stripe finds the transfer before it retries.
-    for fault in FAULTS.into_iter().chain([Fault::NoLink]) {
+    let of_paypal = [Fault::NoLink, Fault::Named(400, "NON_HOLDING_CURRENCY")];
+    for fault in FAULTS.into_iter().chain(of_paypal) {
         run(Provider::Paypal, &[Fault::DropAfter, fault], None).await;
     }
 }

@@ -108,6 +108,7 @@ async fn exercise(id: Provider) -> Fake {
     let reference = provider.pay(&payment_of(0)).await.unwrap();
     provider.pay(&payment_of(0)).await.unwrap();
     provider.find(&payment_of(0).key).await.unwrap();
+    fake.set_item(0, "UNCLAIMED", "RECEIVER_UNREGISTERED");
     provider.look_up(&reference).await.unwrap();
     assert_eq!(
         provider.cancel(&reference).await.is_ok(),
@@ -136,7 +137,7 @@ async fn exercise(id: Provider) -> Fake {
     assert_eq!(listing.payments.len(), 101);
     if id == Provider::Stripe {
         let stripe = Stripe::new(transport(&fake), SECRET);
-        let account = stripe.create_account("DE").await.unwrap();
+        let account = stripe.create_account("DE").await.unwrap().unwrap();
         stripe
             .onboarding_url(&account, "https://pool.example")
             .await
@@ -154,7 +155,10 @@ async fn requests_and_responses_have_only_the_fields_that_the_providers_describe
             if request.path == "/v1/oauth2/token" {
                 continue;
             }
-            let is_id = |part: &str| part != "v1" && part.ends_with(|it: char| it.is_ascii_digit());
+            let is_id = |part: &str| {
+                let is_numbered = part != "v1" && part.ends_with(|it: char| it.is_ascii_digit());
+                is_numbered || part.starts_with("acct_")
+            };
             let parts = request
                 .path
                 .split('/')

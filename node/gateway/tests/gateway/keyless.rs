@@ -45,7 +45,7 @@ async fn a_sale_is_matched_by_its_transaction_and_its_reversal_is_found() {
         .fake
         .edit_payments(|all| all[0].status = Status::Reversed);
     scene.after(DAY_MS).await;
-    assert_eq!(scene.states(), [SaleState::Reversed]);
+    assert_eq!(scene.sales()[0].refunds.len(), 1);
 }
 
 #[tokio::test]

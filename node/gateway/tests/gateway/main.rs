@@ -7,5 +7,8 @@ mod descriptions;
 mod keyless;
 mod providers;
 mod reconciliation;
+mod refunds;
+mod rejections;
 mod sales;
 mod scene;
+mod stripe;

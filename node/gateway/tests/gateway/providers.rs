@@ -13,6 +13,7 @@ pub fn payment(key: &str, destination: &str) -> Payment {
         key: key.into(),
         destination: destination.into(),
         amount: Money::from_minor("USD", 1_205, 2).unwrap(),
+        sender: String::new(),
     }
 }
 
@@ -86,7 +87,7 @@ async fn a_stripe_account_is_paid_only_after_onboarding() {
     let fake = Fake::stripe(TestClock::start()).await.unwrap();
     let stripe = Stripe::new(transport(&fake), SECRET);
     for country in ["", "US", "DE"] {
-        let account = stripe.create_account(country).await.unwrap();
+        let account = stripe.create_account(country).await.unwrap().unwrap();
         let url = stripe
             .onboarding_url(&account, "https://pool.example/account")
             .await;

@@ -69,62 +69,26 @@ async fn every_difference_pauses_the_gateway_until_an_operator_accepts_it() {
 }
 
 #[tokio::test]
-async fn a_later_reversal_returns_the_coins_and_pauses_the_gateway() {
-    for provider in PROVIDERS {
-        let mut scene = Scene::start(provider).await;
-        let balance_atomic = scene.balance_atomic();
-        scene.after(0).await;
-        scene.after(10 * DAY_MS).await;
-        scene
-            .fake
-            .edit_payments(|payments| payments[0].status = Status::Reversed);
-        scene.after(DAY_MS).await;
-        assert_eq!(scene.states(), [SaleState::Reversed]);
-        assert_eq!(scene.balance_atomic(), balance_atomic);
-        assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
-    }
-}
-
-#[tokio::test]
-async fn each_partial_reversal_pauses_the_gateway_until_an_operator_accepts_it() {
-    let mut scene = Scene::start(Provider::Stripe).await;
-    for wait_ms in [0, 10 * DAY_MS] {
-        scene.after(wait_ms).await;
-    }
-    for total in ["1.50 USD", "3 USD"] {
-        scene.fake.reverse_part(0, 150);
-        let expected = format!("sale 1 is paid, but the provider has reversed {total} of ");
-        for _ in 0..2 {
-            scene.after(DAY_MS).await;
-            let found = differences(&scene);
-            assert!(
-                found.len() == 1 && found[0].starts_with(&expected),
-                "{found:?}"
-            );
-            assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
-        }
-        scene.resume();
-        scene.after(DAY_MS).await;
-        assert_eq!((differences(&scene).len(), scene.alarms.len()), (0, 0));
-    }
-    scene.assert_paid_once();
-}
-
-#[tokio::test]
-async fn a_partial_reversal_keeps_a_restored_gateway_paused_until_it_is_waived() {
-    let mut scene = Scene::start(Provider::Stripe).await;
+async fn a_query_with_too_many_rows_is_split() {
+    let mut scene = Scene::start(Provider::Paypal).await;
     scene.after(0).await;
-    let backup = scene.cluster.state();
-    scene.clock.advance(HOUR_MS);
-    scene.fake.reverse_part(0, 150);
-    scene.restore(backup);
-    scene.after(HOUR_MS).await;
-    assert_eq!(differences(&scene).len(), 1);
-    scene.waive();
-    scene.after(HOUR_MS).await;
-    scene.resume();
+    scene.fake.limit_rows(3);
+    scene.fake.edit_payments(|payments| {
+        for n in 1..=12 {
+            copy_with_key(payments, format!("rp-other-{n}"));
+            payments[n].created_ms -= n as u64 * HOUR_MS;
+        }
+    });
     scene.after(DAY_MS).await;
     assert_eq!(scene.alarms, []);
+    assert_eq!(scene.gateway().reconciliation.unwrap().payments, 1);
+    let mut responses = scene.fake.exchanges().into_iter().map(|it| it.1);
+    assert!(responses.any(|(_, body)| body["name"] == "RESULTSET_TOO_LARGE"));
+
+    // Rows of one second cannot be split, and must not be skipped.
+    scene.fake.limit_rows(0);
+    scene.after(DAY_MS).await;
+    assert!(scene.alarms[0].detail.contains("RESULTSET_TOO_LARGE"));
 }
 
 #[tokio::test]

@@ -16,15 +16,17 @@ use raftpool_ledger::cluster::{
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, BeginAnew, Command, GatewaySettings, OpenOwnerSession, PauseGateway, Price,
-    PriceAction, Provider as ProviderId, ResolveSale, SaleState, SetDestination, SetPrice,
-    Settings,
+    AddressProof, BeginAnew, Command, FinalizeVersion, GatewaySettings, OpenOwnerSession,
+    PauseGateway, Price, PriceAction, Provider as ProviderId, ResolveSale, SaleState,
+    SetDestination, SetPrice, Settings,
 };
 use raftpool_ledger::sales::{Gateway, Sale};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
+use raftpool_ledger::{
+    ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
+};
 use raftpool_notify::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Notify;
@@ -143,6 +145,15 @@ impl Scene {
     }
 
     pub async fn with(id: ProviderId, gateway: GatewaySettings, price: u64) -> Self {
+        Self::of_version(id, gateway, price, COMMAND_VERSION).await
+    }
+
+    pub async fn of_version(
+        id: ProviderId,
+        gateway: GatewaySettings,
+        price: u64,
+        version: u32,
+    ) -> Self {
         let (clock, registry) = (TestClock::start(), Registry::new());
         let (fake, provider, destination) = connect(id, &clock).await;
         let keys = Arc::new(Keyring::parse(&Keyring::line(1, &[7; 32])).unwrap());
@@ -153,6 +164,7 @@ impl Scene {
             id,
             provider: Ok(provider),
             keys: Some(keys),
+            pool_name: "Test Pool".into(),
             cluster: cluster.clone(),
             clock: clock.clone(),
             metrics: Metrics::new(&registry).unwrap(),
@@ -170,7 +182,7 @@ impl Scene {
             earned_atomic: 0,
         };
         let currency = gateway.currency.clone();
-        scene.set_up(gateway, sealed);
+        scene.set_up(gateway, sealed, version);
         scene.earned_atomic = scene.balance_atomic();
         scene.elect();
         // The destination takes effect, and the first reconciliation runs. Nothing is sold without a price.
@@ -190,9 +202,13 @@ impl Scene {
         scene
     }
 
-    fn set_up(&self, gateway: GatewaySettings, sealed: Vec<u8>) {
+    fn set_up(&self, gateway: GatewaySettings, sealed: Vec<u8>, version: u32) {
         self.apply(testing::change_settings(testing::sample_settings()));
-        self.apply(testing::finalize_version(1));
+        self.apply(Body::FinalizeVersion(FinalizeVersion {
+            version,
+            reason: "test".into(),
+            term: 1,
+        }));
         self.apply(testing::change_settings(Settings {
             gateway: Some(Box::new(gateway)),
             ..testing::sample_settings()
@@ -225,6 +241,9 @@ impl Scene {
             SESSION,
             Change::SetDestination(destination),
         ));
+        if version >= ACCESS_VERSION {
+            self.apply(testing::sign_destination(MINER, 1));
+        }
     }
 
     #[track_caller]

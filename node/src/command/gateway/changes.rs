@@ -6,7 +6,8 @@ use std::process::ExitCode;
 use anyhow::Context;
 use clap::Args;
 use raftpool_api::dto::gateway::{
-    DestinationConfirmation, GatewayRequest, SaleDecision, SaleRecord, SaleResolution,
+    DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleRecord,
+    SaleResolution,
 };
 use raftpool_api::dto::settings::Choice;
 use raftpool_api::paths;
@@ -52,6 +53,27 @@ pub(crate) struct ResolveArgs {
     reason: String,
 }
 
+/// Which refund, and who pays for it.
+#[derive(Debug, Args)]
+pub(crate) struct SettleArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Sale ID
+    sale: u64,
+    /// The unsettled amount that has come back, such as 12.34
+    #[arg(long)]
+    amount: String,
+    /// The account that pays the coins: bought, reserve or a fee account
+    #[arg(long, value_name = "ACCOUNT", default_value = "bought")]
+    from: String,
+    /// Credit nothing, because the miner has the money or is not owed it
+    #[arg(long, conflicts_with = "from")]
+    no_credit: bool,
+    /// What you found: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
 /// Which gateway, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ProviderArgs {
@@ -81,8 +103,8 @@ pub(crate) struct PauseArgs {
 pub(crate) struct ReconcileArgs {
     #[command(flatten)]
     gateway: ProviderArgs,
-    /// Let on-chain payouts resume without it, and accept the partial reversals and payments without
-    /// a key that it has reported, at the risk of paying a lost sale again
+    /// Let on-chain payouts resume without it, and accept the payments without a key that it has
+    /// reported, at the risk of paying a lost sale again
     #[arg(long, requires = "reason")]
     waive: bool,
 }
@@ -165,6 +187,27 @@ pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
+pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = RefundSettlement {
+        author: user_name(),
+        reason: args.reason.clone(),
+        sale_id: args.sale,
+        amount: args.amount.clone(),
+        from: (!args.no_credit).then(|| args.from.clone()),
+    };
+    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    client.post(paths::SETTLE_REFUND, &request).await?;
+    let page = paths::SALES.with("before", id.saturating_add(1));
+    let page = client.get(page).await;
+    let page = page.context("the refund is settled, but its credit cannot be read")?;
+    let sale = page.value.items.first();
+    let refund = sale.and_then(|sale| sale.receipt.refunds.last());
+    let credited = refund.context("the sale has no refund")?.credited_atomic;
+    let credited = client.coin().amount(credited);
+    println!("settled the refund of sale {id}, and credited {credited}");
+    Ok(())
+}
+
 pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Result<()> {
     let request = GatewayRequest {
         until_reconciled: Some(args.until_reconciled),
@@ -235,7 +278,9 @@ pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::
     };
     let client = connect(&args.config, option).await?;
     client.post(paths::CONFIRM_DESTINATION, &request).await?;
-    println!("the destination of {} is now in effect", args.address);
+    let address = &args.address;
+    println!("the waiting period of the destination of {address} is over");
+    println!("`raftpool miner show` tells whether it still awaits the wallet's signature");
     Ok(())
 }
 

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use raftpool_api::dto::gateway::{GatewayState, GatewayStatus, SaleDetail};
+use raftpool_api::dto::sale::SaleRefund;
 use raftpool_api::{At, paths};
 use raftpool_ledger::price::format_nano;
 use serde_json::json;
@@ -149,6 +150,15 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
                 plain(&receipt.reason)
             ));
         }
+    }
+    if !status.refunded_sales.is_empty() {
+        text.push_str("refunds to settle:\n");
+        text.push_str(&sales_table(&status.refunded_sales, coin, now_ms));
+    }
+    for receipt in status.refunded_sales.iter().map(|sale| &sale.receipt) {
+        let (id, currency) = (receipt.id, plain(&receipt.currency));
+        let line = |it: &SaleRefund| format!("sale {id}: {} {currency} came back\n", it.amount);
+        text.extend(receipt.refunds.last().map(line));
     }
     text
 }

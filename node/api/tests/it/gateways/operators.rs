@@ -85,7 +85,7 @@ async fn only_the_socket_confirms_a_destination_and_only_the_verified_one() -> R
     let of = |account: &str| json!({"address": CAROL, "account": account});
     assert_eq!(status_of(&scene, CONFIRM, of(EMAIL)).await?, 404);
     carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
-    for path in [CONFIRM, "/gateways/waive", "/sales/record"] {
+    for path in [CONFIRM, "/gateways/waive", "/sales/record", "/sales/settle"] {
         scene.post("owner", path, of(EMAIL), "forbidden").await?;
     }
     assert_eq!(
@@ -93,6 +93,9 @@ async fn only_the_socket_confirms_a_destination_and_only_the_verified_one() -> R
         409
     );
     assert_eq!(status_of(&scene, CONFIRM, of(EMAIL)).await?, 200);
+    let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
+    assert_eq!(methods["items"][0]["obstacle"], "unsigned");
+    sign(&carol, &format!("/api/v1/miners/{CAROL}")).await?;
     let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
     assert_eq!(methods["items"][0]["quote"]["net"], "96.77");
     Ok(())
@@ -122,12 +125,28 @@ async fn a_reversal_is_exported_in_its_own_month_and_formulas_stay_text() -> Res
 
     scene.pool.clock.advance(20 * DAY_MS);
     note(&scene.pool, 1, SaleResult::Reversed)?;
+    assert!(rows("2027-02").await?.is_empty());
+    let status = scene.socket.get("/admin/v1/gateways").await?;
+    assert_eq!(status["refunded_sales"][0]["refunds"][0]["amount"], "96.77");
+    set_price(&scene.pool, "USD", 100)?;
+    for (sale_id, amount, from, is_accepted) in [
+        (2, "96.77", "bought", false),
+        (1, "96.777", "bought", false),
+        (1, "96.76", "bought", false),
+        (1, "96.77", "nothing", false),
+        (1, "96.77", "deposits", false),
+        (1, "96.77", "bought", true),
+    ] {
+        let body = json!({"sale_id": sale_id, "amount": amount, "from": from});
+        let status = status_of(&scene, "/sales/settle", body).await?;
+        assert_eq!(status / 100, if is_accepted { 2 } else { 4 });
+    }
     assert_eq!(rows("2027-01").await?, january);
     let february = rows("2027-02").await?;
     assert_eq!(february.len(), 1);
     for part in [
-        "reversed,1,xet:carol,XEL,-2.00000000",
-        "-98.00,-1.23,-96.77,0.00",
+        "refunded,1,xet:carol,XEL,-0.96770000",
+        "-96.77,0.00,-96.77,0.00",
     ] {
         assert!(february[0].contains(part), "{february:?}");
     }

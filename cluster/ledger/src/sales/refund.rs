@@ -1,0 +1,171 @@
+//! Money that comes back after a sale was paid.
+//!
+//! A recipient can send a payment back whenever the price suits them, and the pool may have withdrawn
+//! the coins by then. The sale therefore stays paid, and an operator settles the refund: at the current
+//! price, and only with coins that the pool has.
+
+use raftpool_proto::ledger::{Reference, Refund};
+
+use super::transition::{find, notify, save};
+use super::{Sale, describe, fiat_decimals, fiat_text, record_audit};
+use crate::accounts::funds::move_funds;
+use crate::check::{check_reason, invalid};
+use crate::command::{Account, MoveFunds, NoticeKind, Settings, SettleRefund};
+use crate::draft::Draft;
+use crate::payouts::fee_budget::SOURCES;
+use crate::payouts::recovery;
+use crate::price::NANO;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::damaged;
+use crate::stop::Stop;
+use crate::users::check::require;
+use crate::{Outcome, key};
+
+/// The most sales with an unsettled refund that are listed at once.
+const LISTED_MAX: usize = 256;
+
+/// The refund of a sale that waits for an operator.
+pub fn unsettled_refund(sale: &Sale) -> Option<&Refund> {
+    sale.refunds.last().filter(|it| it.settled_at_ms == 0)
+}
+
+/// All that has come back of a sale's payment, settled or not.
+pub fn refunded_minor(sale: &Sale) -> u64 {
+    sale.refunds.iter().map(|it| it.amount_minor).sum()
+}
+
+impl LedgerView<'_> {
+    /// The oldest sales whose refund waits for an operator.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn refunded_sales(&self) -> ViewResult<Vec<Sale>> {
+        self.page(key::refunded_sales(), LISTED_MAX, |_, found| {
+            let sale = self.sale(found.number)?;
+            sale.ok_or_else(|| damaged("refund index"))
+        })
+    }
+}
+
+/// Records that `total_minor` has come back in all; 0 means the whole payment. The caller saves the sale.
+pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) {
+    let total_minor = match total_minor {
+        0 => sale.net_minor,
+        part_minor => part_minor.min(sale.net_minor),
+    };
+    let new_minor = total_minor.saturating_sub(refunded_minor(sale));
+    if new_minor == 0 {
+        return;
+    }
+    // Merging keeps a recipient from growing the record with many small refunds.
+    match sale.refunds.last_mut().filter(|it| it.settled_at_ms == 0) {
+        Some(refund) => refund.amount_minor += new_minor,
+        None => sale.refunds.push(Refund {
+            amount_minor: new_minor,
+            reported_at_ms: ledger.time_ms,
+            ..Refund::default()
+        }),
+    }
+    ledger.put(key::refunded_sale(sale.id), &Reference { number: sale.id });
+}
+
+/// Drops the refund of a sale that an operator undoes. The caller saves the sale.
+pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), Stop> {
+    require(
+        sale.refunds.iter().all(|it| it.settled_at_ms == 0),
+        "from",
+        "a refund of the sale has been settled: correct the balance with `raftpool pool move`",
+    )?;
+    if sale.refunds.pop().is_some() {
+        ledger.delete(key::refunded_sale(sale.id));
+    }
+    Ok(())
+}
+
+pub(crate) fn settle(
+    ledger: &mut Draft<'_>,
+    settings: &Settings,
+    command: &SettleRefund,
+) -> Result<Outcome, Stop> {
+    check_reason(&command.reason)?;
+    let mut sale = find(ledger, command.sale_id)?;
+    let Some(mut refund) = sale.refunds.pop() else {
+        return Err(invalid("sale_id", "the sale has no refund").into());
+    };
+    let amount = fiat_text(refund.amount_minor, &sale.currency);
+    if refund.amount_minor != command.amount_minor {
+        let problem = format!("the sale's latest refund is {amount}");
+        return Err(invalid("amount_minor", problem).into());
+    }
+    if refund.settled_at_ms > 0 {
+        return Ok(Outcome::Done);
+    }
+    if command.source != i32::from(Account::Unspecified) {
+        refund.credited_atomic = credit(ledger, settings, &sale, command)?;
+    }
+    refund.settled_at_ms = ledger.time_ms;
+    let credited = ledger.coin.currency.amount(refund.credited_atomic);
+    let summary = format!(
+        "refund of {amount} of {} settled with {credited}",
+        describe(&sale)
+    );
+    sale.refunds.push(refund);
+    save(ledger, &sale)?;
+    ledger.delete(key::refunded_sale(sale.id));
+    record_audit(ledger, "settle_refund", summary, &command.reason)?;
+    Ok(Outcome::Done)
+}
+
+/// Credits the refund as an ordinary move, which an operator can reverse, and returns the coins.
+fn credit(
+    ledger: &mut Draft<'_>,
+    settings: &Settings,
+    sale: &Sale,
+    command: &SettleRefund,
+) -> Result<u64, Stop> {
+    let source = command.source();
+    require(
+        matches!(source, Account::Bought | Account::Reserve) || SOURCES.contains(&source),
+        "source",
+        "must be bought, the reserve or a fee account",
+    )?;
+    let amount_atomic = value_atomic(ledger, sale, command.amount_minor)?;
+    if amount_atomic == 0 {
+        return Ok(0);
+    }
+    let movement = MoveFunds {
+        from: source.into(),
+        to: Account::Mature.into(),
+        miner: sale.miner.clone(),
+        amount_atomic,
+        reason: command.reason.clone(),
+        allows_debt: false,
+    };
+    move_funds(ledger, settings, &movement)?;
+    // A restore may have lost the same credit and its payout. A move offsets only bought coins.
+    if source != Account::Bought {
+        let mut open = ledger.open_miner(&sale.miner)?;
+        recovery::offset(ledger, &mut open, amount_atomic)?;
+        ledger.close_miner(open)?;
+    }
+    let amounts = (amount_atomic, command.amount_minor);
+    notify(ledger, sale, NoticeKind::PayoutFailed, amounts)?;
+    Ok(amount_atomic)
+}
+
+/// What the money buys at the current price, and at most the coins that were sold for it. Both are
+/// rounded down, so the pool keeps the remainder.
+fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, Stop> {
+    let price = ledger.view().current_price(ledger.time_ms)?;
+    let price = price.filter(|it| it.currency == sale.currency && it.price_nano > 0);
+    let Some(price) = price else {
+        let problem = format!("there is no current price in {}", sale.currency);
+        return Err(invalid("sale_id", problem).into());
+    };
+    let amount_minor = u128::from(amount_minor);
+    let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&sale.currency));
+    let scale = u128::from(ledger.coin.currency.one_atomic()) * u128::from(nano_per_minor);
+    let bought = amount_minor.saturating_mul(scale) / u128::from(price.price_nano);
+    let sold = amount_minor * u128::from(sale.amount_atomic) / u128::from(sale.net_minor.max(1));
+    Ok(u64::try_from(bought.min(sold)).unwrap_or(sale.amount_atomic))
+}

@@ -1,0 +1,96 @@
+//! What PayPal's errors say about a request, and whom they name as the cause.
+//!
+//! The names are those of the Payouts API's error table and its test values.
+
+use serde_json::Value;
+
+use crate::provider::{Attribution, ProviderError};
+use crate::transport::{Response, identifier};
+
+/// A request with the same key may still be paid, whatever the HTTP status is.
+const INCONCLUSIVE: [&str; 5] = [
+    "INTERNAL_ERROR",
+    "INTERNAL_SERVER_ERROR",
+    "PREVIOUS_REQUEST_IN_PROGRESS",
+    "REQUEST_TIMEOUT_EXCEEDED",
+    "UNDEFINED",
+];
+
+/// The body of a successful response to any request but that to pay.
+pub(super) fn success(response: Response) -> Result<Value, ProviderError> {
+    if response.is_success() {
+        return Ok(response.body);
+    }
+    let name = &response.body["name"];
+    let summary = response.summary(name);
+    Err(match (response.status, name.as_str().unwrap_or_default()) {
+        (401 | 403, _) => ProviderError::Denied(summary),
+        (429, _) => ProviderError::Unavailable(summary),
+        (400 | 422, "VALIDATION_ERROR" | "INVALID_REQUEST") => ProviderError::Rejected(summary),
+        _ => ProviderError::Unknown(summary),
+    })
+}
+
+/// Why a request to pay failed, unless its key was used before.
+///
+/// PayPal answers 400 or 422 before it creates a batch. At that point it has examined only the syntax
+/// and the sender's account, so the pool is the cause unless the error is about the recipient.
+pub(super) fn payment_error(response: &Response) -> ProviderError {
+    let summary = response.summary(&response.body["name"]);
+    // A response without a name may come from a proxy.
+    let name = identifier(&response.body["name"]).unwrap_or_default();
+    match (response.status, name.as_str()) {
+        (_, name) if INCONCLUSIVE.contains(&name) => ProviderError::Unknown(summary),
+        (401 | 403, _) => ProviderError::Denied(summary),
+        (429, _) => ProviderError::Unavailable(summary),
+        (_, "") => ProviderError::Unknown(summary),
+        (400 | 422, name) if is_about_recipient(name, &response.body["details"]) => {
+            ProviderError::Rejected(summary)
+        }
+        (400 | 422, _) => ProviderError::Account(summary),
+        _ => ProviderError::Unknown(summary),
+    }
+}
+
+/// The receiver is the only field that a miner chooses.
+fn is_about_recipient(name: &str, details: &Value) -> bool {
+    let details = details.as_array().into_iter().flatten();
+    let fields: Vec<&str> = details.filter_map(|it| it["field"].as_str()).collect();
+    let is_receiver = |field: &&str| field.to_ascii_lowercase().ends_with("receiver");
+    attribution(name) == Attribution::Destination
+        || fields.iter().any(is_receiver)
+        || (fields.is_empty() && matches!(name, "VALIDATION_ERROR" | "INVALID_REQUEST"))
+}
+
+/// An error that either side can cause names nobody: a miner must not be blamed for the pool's account,
+/// and must not be able to pause the gateway.
+pub(super) fn attribution(name: &str) -> Attribution {
+    match name {
+        "ACCOUNT_RESTRICTED"
+        | "ACCOUNT_UNCONFIRMED_EMAIL"
+        | "APPROVER_DENIED"
+        | "AUTHORIZATION_ERROR"
+        | "GAMER_FAILED_FUNDING_SOURCE_CHECK"
+        | "GAMING_INVALID_PAYMENT_FLOW"
+        | "INSUFFICIENT_FUNDS"
+        | "NEGATIVE_BALANCE"
+        | "NON_HOLDING_CURRENCY"
+        | "POS_LIMIT_EXCEEDED"
+        | "REFUSED_ACCESS_DENIED"
+        | "SPENDING_LIMIT_EXCEEDED"
+        | "TRANSACTION_DECLINED_BY_TRAVEL_RULE"
+        | "USER_COUNTRY_NOT_ALLOWED"
+        | "USER_FUNDING_SOURCE_INELIGIBLE" => Attribution::Pool,
+        "CLOSED_MARKET"
+        | "CURRENCY_NOT_SUPPORTED_FOR_RECEIVER"
+        | "GAMER_FAILED_COUNTRY_OF_RESIDENCE_CHECK"
+        | "INVALID_EMAIL"
+        | "RECEIVING_LIMIT_EXCEEDED"
+        | "REGULATORY_BLOCKED"
+        | "SELF_PAY_NOT_ALLOWED"
+        | "UNVERIFIED_RECIPIENT_NOT_SUPPORTED" => Attribution::Destination,
+        _ if name.starts_with("SENDER_") => Attribution::Pool,
+        _ if name.starts_with("RECEIVER_") => Attribution::Destination,
+        _ => Attribution::Nobody,
+    }
+}
