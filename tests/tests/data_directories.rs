@@ -173,11 +173,18 @@ async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
     Ok(rows)
 }
 
-/// Waits until the node's only findings are the sections that its configuration lacks, and returns its status.
+/// Waits until the node's only findings are due to its configuration and network, and returns its status.
 async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Value> {
     let expected: &[&str] = match contents {
         Contents::Ledger | Contents::Accounts => &[],
-        Contents::Coins => &["1/gateway_unavailable", "monero/1/not_serving"],
+        Contents::Coins => &[
+            "1/gateway_unavailable",
+            "PriceUnavailable",
+            "monero/1/not_serving",
+            // The recorded price has expired, so the seller is due on a chain that is not the recorded one.
+            "1/nonce_behind",
+            "1/standstill",
+        ],
     };
     let config = node.config_file().display().to_string();
     wait::until("the node has no other findings", DEADLINE, || async {

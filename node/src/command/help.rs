@@ -163,7 +163,7 @@ mod tests {
         let plain = plain.replace("$NETWORK", "mainnet");
         let number = |word: &str| match word {
             "NODE" | "OLD" | "NEW" => "4".to_owned(),
-            "ATOMIC" | "AMOUNT" => "100".to_owned(),
+            "ATOMIC" | "AMOUNT" | "PRICE" => "100".to_owned(),
             other => other.to_owned(),
         };
         plain.split_whitespace().map(number).collect()

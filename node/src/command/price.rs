@@ -20,15 +20,16 @@ use crate::words::{ago, duration};
 
 /// Show or set the coin's price in a fiat currency
 ///
-/// The site uses the price to show fiat values. The leader polls the sources in the `[price]`
-/// section, and a manual price takes precedence over them. See `raftpool help fiat`.
+/// Payment gateways buy miners' balances at this price, and the site uses it to show fiat values.
+/// The leader polls the sources in the `[price]` section, and a manual price takes precedence over
+/// them. See `raftpool help fiat`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PriceCommand {
     /// Show the current price and the latest feed, held and manual prices
     Show(LookArgs),
     /// Set a manual price, which takes precedence over the feed until it expires
     Set(SetArgs),
-    /// Accept a price that the feed holds because it moved by more than 20%
+    /// Accept a price that the feed holds because it moved by more than 20% within an hour
     Accept(ChangeArgs),
     /// Remove the manual price and return to the feed
     Clear(ChangeArgs),
@@ -48,6 +49,9 @@ pub(crate) struct SetArgs {
     /// Time until the price expires, at most 30 days
     #[arg(long = "for", value_name = "TIME", default_value = "24h", value_parser = typed_lifetime)]
     lifetime: Duration,
+    /// Set the price although it is more than 20% from the last known one, or in another currency
+    #[arg(long)]
+    confirm: bool,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
@@ -100,6 +104,7 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
         currency: currency.clone(),
         price_nano: args.price.into(),
         lifetime_ms,
+        is_confirmed: args.confirm,
     };
     send(&client, reason(args.reason.as_deref(), "price set"), change).await?;
     let (price, lifetime) = (format_nano(args.price), duration(lifetime_ms));

@@ -2,12 +2,13 @@
 
 use hyper::Uri;
 use raftpool_api::typed::trimmed;
+use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::price::is_currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
-use super::ConfigError;
 use super::sections::require;
+use super::{CoinConfig, ConfigError};
 
 const SOURCES_MAX: usize = 16;
 const DAY_MS: u64 = 86_400_000;
@@ -44,7 +45,7 @@ pub struct PriceSource {
     #[serde(deserialize_with = "text")]
     pub pointer: String,
     /// JSON pointer to the Unix time of the price, in seconds or milliseconds. If it is set, a price
-    /// older than `lifetime_ms` is ignored.
+    /// older than `lifetime_ms` is ignored; otherwise, one that stops changing is.
     pub time_pointer: Option<String>,
 }
 
@@ -118,6 +119,40 @@ impl PriceSource {
         let has_user = uri.authority()?.as_str().contains('@');
         let is_usable = matches!(uri.scheme_str(), Some("http" | "https")) && !has_user;
         uri.host().filter(|_| is_usable).map(str::to_owned)
+    }
+}
+
+impl CoinConfig {
+    /// Why the gateways that this file offers would get no price from its feed.
+    pub(crate) fn gateway_price_warning(&self) -> Option<String> {
+        let missing = || {
+            self.sale_currency()?;
+            let section = self.key("price");
+            self.sections.price.is_none().then(|| {
+                format!(
+                    "no [{section}] section, so the gateways buy nothing unless the leader has one \
+                     or an operator sets a price"
+                )
+            })
+        };
+        self.price_currency_mismatch().or_else(missing)
+    }
+
+    /// The same, only for a feed in another currency.
+    pub(crate) fn price_currency_mismatch(&self) -> Option<String> {
+        let quoted = &self.sections.price.as_ref()?.currency;
+        let needed = self.sale_currency().filter(|it| it != quoted)?;
+        Some(format!(
+            "{} is {quoted}, but {} is {needed}, so the gateways cannot use the feed's price",
+            self.key("price.currency"),
+            self.key("settings.gateway.currency"),
+        ))
+    }
+
+    fn sale_currency(&self) -> Option<String> {
+        let terms: Option<Box<GatewaySettings>> = self.sections.settings.gateway.clone().into();
+        let offered = terms.filter(|terms| !terms.providers.is_empty());
+        offered.map(|terms| terms.currency)
     }
 }
 

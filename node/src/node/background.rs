@@ -42,6 +42,9 @@ impl Background {
         let keys = accounts.as_ref().map(|accounts| accounts.keys.clone());
         let fit = seen.fit.subscribe();
         seen.notifications.get_or_init(|| metrics.clone());
+        if let Some(accounts) = &accounts {
+            seen.gateways.get_or_init(|| accounts.gateways.clone());
+        }
         let time = Timekeeper::new(
             raft.clone(),
             ChainClock::new(&config.coin(None)?)?,
@@ -58,9 +61,7 @@ impl Background {
         let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
         for coin in coins.iter() {
             let own = coin.config.as_ref();
-            let Some(section) = own.and_then(|own| own.sections.price.clone()) else {
-                continue;
-            };
+            let section = own.and_then(|own| own.sections.price.clone());
             let feed = PriceFeed::new(section, coin.cluster.clone(), Arc::new(SystemClock))
                 .context("cannot start the price feed")?;
             let polling = stop

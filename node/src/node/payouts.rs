@@ -197,7 +197,9 @@ fn left_out(left: payout::LeftOut) -> LeftOut {
             LeftOutReason::BelowThreshold { threshold_atomic } => {
                 Some(threshold_atomic.to_string())
             }
-            LeftOutReason::Held(reason) | LeftOutReason::Quarantined(reason) => Some(reason),
+            LeftOutReason::Held(reason)
+            | LeftOutReason::Gateway(reason)
+            | LeftOutReason::Quarantined(reason) => Some(reason),
             LeftOutReason::DailyLimit
             | LeftOutReason::FeeTooHigh
             | LeftOutReason::PoolItself

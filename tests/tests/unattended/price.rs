@@ -13,7 +13,7 @@ use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::{alert, alert_ends};
+use super::{alert, alert_ends, outcome};
 use crate::accounts::scene::options;
 
 const ALERT: &str = "PriceUnavailable";
@@ -67,6 +67,8 @@ async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts()
     pool.control("auto_mine", json!({"every_ms": 1_000}))
         .await?;
     shows(node, "50000000").await?;
+    let doctor = || outcome(node, &["doctor"], &[]).map(|(_, printed)| printed);
+    holds(&doctor()?, "all sources agree on 0.05 USD")?;
 
     cents.store(9, Ordering::Relaxed);
     holds(&alert(node, ALERT).await?, "from 0.05 USD to 0.09 USD")?;
@@ -85,7 +87,18 @@ async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts()
     cents.store(0, Ordering::Relaxed);
     holds(&alert(node, ALERT).await?, "no valid price")?;
     ensure!(node.api("/api/v1/pool").await?["price"].is_null());
-    node.tell(&["price", "set"], &["0.07", "--for", "1h"])?;
+    holds(&alert(node, "PriceSourceFaulty").await?, "no valid price")?;
+    holds(&doctor()?, "price: the sources do not agree")?;
+    let (code, printed) = outcome(node, &["price", "set"], &["0.07", "--for", "1h"])?;
+    ensure!(code != 0 && node.api("/api/v1/pool").await?["price"].is_null());
+    holds(
+        &printed,
+        "more than 20% from the last known price, 0.09 USD",
+    )?;
+    node.tell(&["price", "set"], &["0.07", "--for", "1h", "--confirm"])?;
     shows(node, "70000000").await?;
-    alert_ends(node, ALERT).await
+    alert_ends(node, ALERT).await?;
+
+    cents.store(7, Ordering::Relaxed);
+    alert_ends(node, "PriceSourceFaulty").await
 }

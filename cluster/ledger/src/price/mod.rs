@@ -14,9 +14,11 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{Price, PriceAction, SetPrice};
 use crate::draft::Draft;
+use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::stop::Stop;
-use crate::{Outcome, Rejection, key};
+use crate::version::is_finalized;
+use crate::{ACCESS_VERSION, Outcome, Rejection, key};
 
 /// The command version that introduced prices.
 pub const PRICE_VERSION: u32 = 8;
@@ -24,8 +26,14 @@ pub const PRICE_VERSION: u32 = 8;
 pub const PRICE_NANO_MAX: u64 = NANO * NANO;
 /// The longest time for which a price is valid.
 pub const LIFETIME_MS_MAX: u64 = 30 * 86_400_000;
-/// A report that differs from the last accepted one by more than this waits for an operator.
+/// A report that differs by more than this from any feed price of the last hour waits for an operator.
 pub const JUMP_PERCENT_MAX: u64 = 20;
+/// How long balances wait for a price at which to be sold before they are paid on chain.
+pub const SALE_WAIT_MS_MAX: u64 = DAY_MS;
+
+const JUMP_WINDOW_MS: u64 = 3_600_000;
+/// Replaced prices are kept in ranges of this length, which limits the record at any polling interval.
+const RANGE_MS: u64 = 300_000;
 
 /// Whether a text has the form of an ISO 4217 code, such as "USD".
 pub fn is_currency(text: &str) -> bool {
@@ -37,6 +45,23 @@ pub fn price_text(price: &Price) -> String {
     format!("{} {}", format_nano(price.price_nano), price.currency)
 }
 
+/// Whether a price differs from an earlier one by more than [`JUMP_PERCENT_MAX`] of the earlier one.
+pub fn is_jump(from_nano: u64, to_nano: u64) -> bool {
+    let limit = u128::from(from_nano) * u128::from(JUMP_PERCENT_MAX);
+    u128::from(from_nano.abs_diff(to_nano)) * 100 > limit
+}
+
+/// The last accepted or recently replaced feed price from which `price` is a jump, if there is one.
+pub fn jump_origin_nano(prices: &Prices, price: &Price) -> Option<u64> {
+    // An expired price still counts, or an outage of the sources would let any jump through.
+    let last = prices.feed.as_ref();
+    let last = last.filter(|last| last.currency == price.currency)?;
+    let ranges = prices.replaced.iter();
+    let replaced = ranges.flat_map(|range| [range.low_nano, range.high_nano]);
+    let mut earlier = std::iter::once(last.price_nano).chain(replaced);
+    earlier.find(|from_nano| is_jump(*from_nano, price.price_nano))
+}
+
 /// The coin's price. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
     /// The price that is valid at `now_ms`, or at the ledger's time if that is later.
@@ -45,9 +70,38 @@ impl LedgerView<'_> {
     /// sources then contradict the last accepted one.
     pub fn current_price(&self, now_ms: u64) -> ViewResult<Option<Price>> {
         let now_ms = now_ms.max(self.time_ms()?);
-        let Prices { feed, held, manual } = self.prices()?;
+        let Prices {
+            feed, held, manual, ..
+        } = self.prices()?;
         let mut candidates = manual.into_iter().chain(feed.filter(|_| held.is_none()));
         Ok(candidates.find(|price| now_ms < price.expires_at_ms))
+    }
+
+    /// The price against which a manual one in `currency` is checked: the feed's latest while that is
+    /// valid, and otherwise the latest of any origin. It is in another currency only if none is in this
+    /// one.
+    pub fn reference_price(&self, currency: &str, now_ms: u64) -> ViewResult<Option<Price>> {
+        let Prices {
+            feed, held, manual, ..
+        } = self.prices()?;
+        let feed = held.or(feed).map(|it| (now_ms < it.expires_at_ms, it));
+        let all = feed.into_iter().chain(manual.map(|it| (false, it)));
+        let best =
+            all.max_by_key(|(is_live, it)| (it.currency == currency, *is_live, it.set_at_ms));
+        Ok(best.map(|(_, price)| price))
+    }
+
+    /// Whether sales have a price in `currency` at the ledger's time, or lost it less than
+    /// [`SALE_WAIT_MS_MAX`] ago. Waiting is pointless while the current price is in another currency.
+    pub(crate) fn has_recent_price(&self, currency: &str) -> ViewResult<bool> {
+        let now_ms = self.time_ms()?;
+        if let Some(current) = self.current_price(now_ms)? {
+            return Ok(current.currency == currency);
+        }
+        let Prices { feed, manual, .. } = self.prices()?;
+        let is_recent = |it: &Price| now_ms < it.expires_at_ms.saturating_add(SALE_WAIT_MS_MAX);
+        let mut expired = feed.iter().chain(&manual);
+        Ok(expired.any(|it| it.currency == currency && is_recent(it)))
     }
 
     /// The latest price of each origin, expired or not; for diagnostics only.
@@ -60,8 +114,12 @@ pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
     let before = books.get_or_default(&key::prices())?;
     let mut prices = before.clone();
     let action = command.action();
+    let keeps_history = is_finalized(books, ACCESS_VERSION)?;
     match action {
-        PriceAction::Report => report(&mut prices, checked(command, books.time_ms)?),
+        PriceAction::Report => {
+            let price = checked(command, books.time_ms)?;
+            report(&mut prices, price, keeps_history.then_some(books.time_ms));
+        }
         PriceAction::Override => prices.manual = Some(checked(command, books.time_ms)?),
         PriceAction::Accept => accept(&mut prices, checked(command, books.time_ms)?)?,
         PriceAction::Clear => prices.manual = None,
@@ -69,6 +127,11 @@ pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
     }
     if action != PriceAction::Report {
         check_reason(&command.reason)?;
+    }
+    if let Some(feed) = prices.feed.as_ref().filter(|_| keeps_history)
+        && before.feed.as_ref().map(|it| it.price_nano) != Some(feed.price_nano)
+    {
+        prices.feed_changed_at_ms = feed.set_at_ms;
     }
     if prices == before {
         return Ok(Outcome::Done);
@@ -95,31 +158,51 @@ pub(crate) fn expire_all(prices: &mut Prices, now_ms: u64) {
         price.set_at_ms = price.set_at_ms.min(now_ms);
         price.expires_at_ms = price.expires_at_ms.min(now_ms);
     }
+    for range in &mut prices.replaced {
+        range.from_ms = range.from_ms.min(now_ms);
+    }
+    prices.feed_changed_at_ms = prices.feed_changed_at_ms.min(now_ms);
 }
 
-fn report(prices: &mut Prices, price: Price) {
+/// `history_time_ms` is the ledger's time, or `None` while the command version keeps no history.
+fn report(prices: &mut Prices, price: Price, history_time_ms: Option<u64>) {
     let newest = prices.held.as_ref().or(prices.feed.as_ref());
     // A delayed or repeated report must not replace a later one.
     if newest.is_some_and(|newest| newest.set_at_ms >= price.set_at_ms) {
         return;
     }
-    // An expired price still counts, or an outage of the sources would let any jump through.
-    let is_held = prices
-        .feed
-        .as_ref()
-        .is_some_and(|last| is_jump(last, &price));
-    if is_held {
-        prices.held = Some(price);
-    } else {
-        prices.feed = Some(price);
-        prices.held = None;
+    if let Some(now_ms) = history_time_ms {
+        let end_ms = |range: &row::PriceRange| range.from_ms.saturating_add(RANGE_MS);
+        let ranges = &mut prices.replaced;
+        ranges.retain(|range| now_ms.saturating_sub(end_ms(range)) < JUMP_WINDOW_MS);
     }
+    if jump_origin_nano(prices, &price).is_some() {
+        prices.held = Some(price);
+        return;
+    }
+    let last = prices.feed.take();
+    match (last, history_time_ms) {
+        (Some(last), Some(now_ms)) if last.currency == price.currency => {
+            remember(&mut prices.replaced, last.price_nano, now_ms);
+        }
+        _ => prices.replaced.clear(),
+    }
+    prices.feed = Some(price);
+    prices.held = None;
 }
 
-fn is_jump(from: &Price, to: &Price) -> bool {
-    let difference = u128::from(from.price_nano.abs_diff(to.price_nano));
-    let limit = u128::from(from.price_nano) * u128::from(JUMP_PERCENT_MAX);
-    from.currency == to.currency && difference * 100 > limit
+fn remember(ranges: &mut Vec<row::PriceRange>, price_nano: u64, now_ms: u64) {
+    match ranges.last_mut() {
+        Some(range) if now_ms.saturating_sub(range.from_ms) < RANGE_MS => {
+            range.low_nano = range.low_nano.min(price_nano);
+            range.high_nano = range.high_nano.max(price_nano);
+        }
+        _ => ranges.push(row::PriceRange {
+            from_ms: now_ms,
+            low_nano: price_nano,
+            high_nano: price_nano,
+        }),
+    }
 }
 
 fn accept(prices: &mut Prices, price: Price) -> Result<(), Rejection> {
@@ -127,7 +210,9 @@ fn accept(prices: &mut Prices, price: Price) -> Result<(), Rejection> {
         return Err(invalid("price", "is not the held price: check it again"));
     }
     prices.feed = Some(price);
-    prices.held = None;
+    if prices.held.take().is_some() {
+        prices.replaced.clear();
+    }
     Ok(())
 }
 

@@ -130,3 +130,127 @@ fn invalid_prices_are_rejected() {
     }
     assert_eq!(current(&books), None);
 }
+
+/// Reports a price 19% above the previous one every five minutes, and returns the last one.
+fn climb(ledger: &mut Books, steps: usize) -> Price {
+    let mut price = act(ledger, PriceAction::Report, 1_000);
+    for _ in 0..steps {
+        ledger.now_ms += 4 * MINUTE_MS;
+        price = act(ledger, PriceAction::Report, price.price_nano * 119 / 100);
+    }
+    price
+}
+
+#[test]
+fn small_steps_are_held_once_they_add_up_to_a_jump_within_an_hour() {
+    let mut released = Books::of_version(11);
+    climb(&mut released, 8);
+    assert_eq!(current(&released), Some(4_018));
+    let prices = released.view().prices().unwrap();
+    assert_eq!((prices.replaced.len(), prices.feed_changed_at_ms), (0, 0));
+
+    let mut ledger = Books::new();
+    let held = climb(&mut ledger, 8);
+    assert_eq!(current(&ledger), None);
+    assert_eq!(
+        ledger.view().prices().unwrap().feed.unwrap().price_nano,
+        1_190
+    );
+    ledger.done(set(PriceAction::Accept, held));
+    act(&mut ledger, PriceAction::Report, 4_100);
+    assert_eq!(current(&ledger), Some(4_100));
+}
+
+#[test]
+fn the_feed_may_move_again_an_hour_after_a_price_was_replaced() {
+    for (second, third) in [(119, 140), (81, 70)] {
+        let mut ledger = Books::new();
+        act(&mut ledger, PriceAction::Report, 100);
+        ledger.now_ms += DAY_MS;
+        act(&mut ledger, PriceAction::Report, second);
+        for _ in 0..60 {
+            act(&mut ledger, PriceAction::Report, third);
+            assert_eq!(current(&ledger), None);
+        }
+        ledger.now_ms += 5 * MINUTE_MS;
+        act(&mut ledger, PriceAction::Report, third);
+        assert_eq!(current(&ledger), Some(third));
+    }
+}
+
+#[test]
+fn frequent_reports_keep_a_short_history_and_the_time_of_the_last_change() {
+    let mut ledger = Books::new();
+    act(&mut ledger, PriceAction::Report, 100);
+    let changed = act(&mut ledger, PriceAction::Report, 101);
+    for _ in 0..150 {
+        act(&mut ledger, PriceAction::Report, 101);
+    }
+    let prices = ledger.view().prices().unwrap();
+    assert!(prices.replaced.len() <= 13, "{prices:?}");
+    assert_eq!(prices.feed_changed_at_ms, changed.set_at_ms);
+}
+
+#[test]
+fn a_manual_price_is_compared_with_a_live_feed_and_otherwise_with_the_latest_price() {
+    let reference = |ledger: &Books, currency: &str| {
+        let price = ledger.view().reference_price(currency, ledger.now_ms);
+        price.unwrap().map(|price| price.price_nano)
+    };
+    let mut ledger = Books::new();
+    assert_eq!(reference(&ledger, "USD"), None);
+    act(&mut ledger, PriceAction::Report, 100);
+    act(&mut ledger, PriceAction::Report, 50);
+    act(&mut ledger, PriceAction::Override, 55);
+    assert_eq!(reference(&ledger, "USD"), Some(50));
+    ledger.pass(DAY_MS);
+    assert_eq!(reference(&ledger, "USD"), Some(55));
+    ledger.done(sample_price("EUR", 45, ledger.now_ms));
+    assert_eq!(reference(&ledger, "EUR"), Some(45));
+    assert_eq!(reference(&ledger, "USD"), Some(50));
+}
+
+/// `a` has a balance, and a PayPal destination in effect under terms in USD.
+fn with_seller() -> Books {
+    let mut ledger = Books::established(raftpool_ledger::COMMAND_VERSION);
+    ledger.done(change_settings(Settings {
+        gateway: Some(sample_gateway().into()),
+        ..sample_settings()
+    }));
+    ledger.done(super::sales::credit("a", 1_500_000_000));
+    ledger.log_in("t");
+    ledger.done(sample_destination("t", "a", Provider::Paypal, 7));
+    ledger.done(sign_destination("a", 7));
+    ledger.pass(3 * DAY_MS);
+    ledger
+}
+
+fn is_paid_on_chain(ledger: &Books) -> bool {
+    let payable = ledger.view().payable(1, 10).unwrap();
+    payable.iter().any(|(miner, _)| miner == "a")
+}
+
+#[test]
+fn a_seller_is_paid_on_chain_after_a_day_without_a_price_and_until_it_returns() {
+    let mut ledger = with_seller();
+    act(&mut ledger, PriceAction::Report, 100);
+    assert!(!is_paid_on_chain(&ledger));
+    ledger.pass(LIFETIME_MS + DAY_MS - 1);
+    assert!(!is_paid_on_chain(&ledger));
+    ledger.pass(1);
+    assert!(is_paid_on_chain(&ledger));
+    act(&mut ledger, PriceAction::Report, 500);
+    assert!(is_paid_on_chain(&ledger), "a held price is not usable");
+    act(&mut ledger, PriceAction::Report, 100);
+    assert!(!is_paid_on_chain(&ledger));
+}
+
+#[test]
+fn a_seller_is_paid_on_chain_while_the_price_is_in_another_currency() {
+    let mut ledger = with_seller();
+    act(&mut ledger, PriceAction::Report, 100);
+    ledger.done(sample_price("EUR", 90, ledger.now_ms));
+    assert!(is_paid_on_chain(&ledger));
+    act(&mut ledger, PriceAction::Clear, 0);
+    assert!(!is_paid_on_chain(&ledger));
+}

@@ -4,7 +4,8 @@ use axum::extract::State;
 use axum::routing::get;
 use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{PriceAction, SetPrice};
+use raftpool_ledger::command::{self, PriceAction, SetPrice};
+use raftpool_ledger::price::{JUMP_PERCENT_MAX, is_jump, price_text};
 
 use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
@@ -13,6 +14,7 @@ use crate::dto::names::ChangeKind;
 use crate::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
 use crate::parameters::Asked;
 use crate::paths;
+use crate::problem::{self, Problem};
 use crate::reading::At;
 
 pub(super) fn router() -> Router<Admin> {
@@ -52,6 +54,7 @@ async fn change(
             currency,
             price_nano,
             lifetime_ms,
+            is_confirmed,
         } => {
             let set_at_ms = admin.now_ms();
             let price = Price {
@@ -60,6 +63,9 @@ async fn change(
                 set_at_ms,
                 expires_at_ms: set_at_ms.saturating_add(lifetime_ms),
             };
+            if !is_confirmed {
+                check_plausible(&admin, price.clone().into()).await?;
+            }
             (PriceAction::Override, Some(price))
         }
         PriceChange::Accept(price) => (PriceAction::Accept, Some(price)),
@@ -71,4 +77,28 @@ async fn change(
         reason: request.reason,
     });
     admin.propose(&author, ChangeKind::from(action), body).await
+}
+
+/// Sales cannot be undone, so a mistyped price must not take effect for even a moment.
+async fn check_plausible(admin: &Admin, price: command::Price) -> Answer<()> {
+    let (currency, now_ms) = (price.currency.clone(), price.set_at_ms);
+    let reader = &admin.reader;
+    let read = reader.read(None, move |view| view.reference_price(&currency, now_ms));
+    let Some(reference) = read.await?.value else {
+        return Ok(());
+    };
+    let problem = if reference.currency != price.currency {
+        "cannot be compared with".to_owned()
+    } else if is_jump(reference.price_nano, price.price_nano) {
+        format!("is more than {JUMP_PERCENT_MAX}% from")
+    } else {
+        return Ok(());
+    };
+    let detail = format!(
+        "cannot set the price: {} {problem} the last known price, {}; gateways buy balances at this \
+         price, so check it, and then repeat the command with --confirm",
+        price_text(&price),
+        price_text(&reference),
+    );
+    Err(Problem::new(problem::BAD_BODY, detail))
 }

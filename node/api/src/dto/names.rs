@@ -128,6 +128,7 @@ words! {
         RoleSet = "role_set",
         FactorsRemoved = "factors_removed",
         PasswordSet = "password_set",
+        PayeeConfirmed = "payee_confirmed",
         FactorsChanged = "factors_changed",
     }
     /// The type of a ban that applies on one node only.
@@ -150,6 +151,8 @@ words! {
         NoRoom = "no_room",
         /// The plan left it out for another reason.
         NotPlanned = "not_planned",
+        /// The address is paid through a payment gateway.
+        Gateway = "gateway",
     }
     /// The criterion by which miners are ranked.
     Ranking as "Ranking" {

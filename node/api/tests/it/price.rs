@@ -59,3 +59,40 @@ async fn manual_prices_are_validated_and_audited() -> anyhow::Result<()> {
     assert_eq!(changes["items"][1]["about"], "0.05 EUR");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_manual_price_far_from_the_feed_needs_confirmation() -> anyhow::Result<()> {
+    let pool = TestPool::filled().await?;
+    let socket = AdminSocket::over(&pool.cluster).await?;
+    pool.propose(Body::SetPrice(SetPrice {
+        action: PriceAction::Report.into(),
+        price: Some(Price {
+            currency: "USD".into(),
+            price_nano: 1_000_000_000,
+            set_at_ms: NOW_MS,
+            expires_at_ms: NOW_MS + 60_000,
+        }),
+        reason: String::new(),
+    }))?;
+    let path = "/admin/v1/price";
+    let set = |currency: &str, nano: &str| {
+        let price = json!({"currency": currency, "price_nano": nano, "lifetime_ms": 3_600_000});
+        request(json!({ "set": price }))
+    };
+    for (currency, nano, cause) in [
+        ("USD", "100000000", "0.1 USD is more than 20% from"),
+        ("USD", "100000000000", "100 USD is more than 20% from"),
+        ("EUR", "1000000000", "1 EUR cannot be compared with"),
+    ] {
+        let body = set(currency, nano);
+        let (status, body) = socket.ask(Method::POST, path, Some(&body)).await?;
+        assert!(status == 400 && body.to_string().contains(cause), "{body}");
+        assert_eq!(socket.get(path).await?["manual"], Value::Null);
+    }
+    socket.post(path, &set("USD", "1200000000")).await?;
+    let mut confirmed = set("USD", "100000000");
+    confirmed["change"]["set"]["is_confirmed"] = json!(true);
+    socket.post(path, &confirmed).await?;
+    assert_eq!(socket.get(path).await?["manual"]["price_nano"], "100000000");
+    Ok(())
+}

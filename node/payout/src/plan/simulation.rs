@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raftpool_coin::payout::PayoutChain;
 use raftpool_ledger::StateError;
-use raftpool_ledger::command::{Payee, Settings};
+use raftpool_ledger::command::{Payee, Provider, Settings};
 use raftpool_ledger::view::{LedgerView, Miner};
 
 use crate::context::Context;
@@ -66,6 +66,8 @@ pub enum LeftOutReason {
     },
     /// An operator holds the address, and why.
     Held(String),
+    /// The address is paid through a gateway, and the state of its next sale.
+    Gateway(String),
     /// The day's payouts may not take that much more.
     DailyLimit,
     /// The wallet fails on it or no wallet can pay it, and why.
@@ -86,6 +88,7 @@ impl LeftOutReason {
         match self {
             Self::BelowThreshold { .. } => "below_threshold",
             Self::Held(_) => "held",
+            Self::Gateway(_) => "gateway",
             Self::DailyLimit => "daily_limit",
             Self::Quarantined(_) => "quarantined",
             Self::FeeTooHigh => "fee_too_high",
@@ -131,15 +134,11 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
     });
     let reasons = Reasons::new(ctx, &rules, &candidates, &planned, &suspicion, fee_decides);
     let (left_out, left_out_counts, is_complete) = ctx.read(|view| reasons.of_all(view))?;
-    let debits: u128 = planned
-        .payees
-        .iter()
-        .map(|payee| u128::from(payee.debit_atomic))
-        .sum();
-    let above = ctx.read(|view| view.approval_limit(&settings, now_ms))?;
+    let needs_approval =
+        ctx.read(|view| view.payout_needs_approval(&settings, &planned.payees, now_ms))?;
     Ok(Simulation {
         obstacles,
-        needs_approval: above.is_some_and(|above| debits > u128::from(above)),
+        needs_approval,
         payees: planned.payees,
         pool_fee_budget_atomic: planned.pool_fee_budget_atomic,
         left_out,
@@ -177,6 +176,8 @@ struct Reasons<'a> {
     candidates: BTreeSet<&'a str>,
     payees: BTreeSet<&'a str>,
     suspicion: &'a Suspicion,
+    disabled_gateways: &'a [Provider],
+    now_ms: u64,
     /// Whether the fee is what keeps a candidate from being a payee.
     fee_decides: bool,
     /// Whether the day has no room for one more payee.
@@ -204,6 +205,8 @@ impl<'a> Reasons<'a> {
             candidates: candidates.iter().map(|(each, _)| each.as_str()).collect(),
             payees: planned.payees.iter().map(|p| p.address.as_str()).collect(),
             suspicion,
+            disabled_gateways: &ctx.config.disabled_gateways,
+            now_ms: ctx.now_ms(),
             fee_decides,
             is_day_full,
         }
@@ -252,6 +255,13 @@ impl<'a> Reasons<'a> {
         let terms = view.terms(address)?;
         if let Some(hold) = terms.hold {
             return Ok(Some(LeftOutReason::Held(hold.reason)));
+        }
+        if view.is_sold_without(self.disabled_gateways, address)? {
+            let state = match view.sale_quote(address, self.now_ms)? {
+                Ok(_) => "a sale is due".to_owned(),
+                Err(obstacle) => obstacle.to_string(),
+            };
+            return Ok(Some(LeftOutReason::Gateway(state)));
         }
         let threshold_atomic = terms.threshold_atomic.max(self.rules.threshold_atomic);
         if miner.balance_atomic < threshold_atomic {

@@ -74,6 +74,7 @@ async fn configure(client: &AdminClient) -> anyhow::Result<()> {
                 currency: "USD".into(),
                 price_nano: PRICE_NANO.into(),
                 lifetime_ms: PRICE_LIFETIME_MS,
+                is_confirmed: true,
             },
         };
         client.post(paths::CHANGE_PRICE, &request).await?;

@@ -33,3 +33,16 @@ fn the_price_feed_is_off_by_default_and_its_mistakes_are_named() {
         check_error(&text, &[], expected);
     }
 }
+
+#[test]
+fn gateways_without_a_feed_in_their_currency_cause_a_warning() {
+    let terms = "[settings.gateway]\nproviders = [\"paypal\"]\ncurrency = \"eur\"\n";
+    let sources = [("https://a.example/x", "/p"), ("https://b.example/x", "/p")];
+    let warnings = |text: String| parse(&(text + terms), &[]).unwrap().doubts().join("\n");
+    assert_eq!(warnings(with("currency = \"EUR\"", &sources)), "");
+    let mismatch = warnings(with("", &sources));
+    let expected = "price.currency is USD, but settings.gateway.currency is EUR";
+    assert!(mismatch.contains(expected), "{mismatch}");
+    let missing = warnings(MINIMAL.to_owned());
+    assert!(missing.contains("no [price] section"), "{missing}");
+}

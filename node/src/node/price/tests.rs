@@ -1,17 +1,36 @@
 //! The feed against mock sources on the loopback interface.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::get;
-use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::cluster::Leadership;
-use raftpool_ledger::command::FinalizeVersion;
-use raftpool_ledger::testing::{MemoryCluster, change_settings, sample_settings};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{FinalizeVersion, Settings};
+use raftpool_ledger::testing::{
+    MemoryCluster, change_settings, sample_gateway, sample_price, sample_settings,
+};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, compose};
 use tokio::net::{TcpListener, TcpSocket};
 
+use super::sources::agreed_price;
 use super::*;
 use crate::config::PriceSource;
-use crate::system::SystemClock;
+
+const MINUTE_MS: u64 = 60_000;
+
+struct TestClock(AtomicU64);
+
+impl Clock for TestClock {
+    fn now_ms(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+fn clock() -> Arc<TestClock> {
+    Arc::new(TestClock(AtomicU64::new(1_800_000_000_000)))
+}
 
 /// Starts the mock sources and returns their base URL.
 async fn sources() -> String {
@@ -20,6 +39,8 @@ async fn sources() -> String {
         .route("/a", get(|| async { r#"{"p":"0.050"}"# }))
         .route("/b", get(|| async { r#"{"p":5.2e-2}"# }))
         .route("/outlier", get(|| async { r#"{"p":9}"# }))
+        .route("/dated", get(|| async { r#"{"p":0.02,"t":99999999999}"# }))
+        .route("/moving", get(|| async { moving() }))
         .route("/html", get(|| async { "<html>" }))
         .route(
             "/error",
@@ -31,6 +52,12 @@ async fn sources() -> String {
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move { axum::serve(listener, router).await });
     format!("http://{address}")
+}
+
+/// Close to 0.05, and different in every response.
+fn moving() -> String {
+    static NANO: AtomicU64 = AtomicU64::new(50_000_000);
+    format!(r#"{{"p":{}e-9}}"#, NANO.fetch_add(10, Ordering::Relaxed))
 }
 
 fn cluster(version: u32) -> Arc<MemoryCluster> {
@@ -47,10 +74,18 @@ fn cluster(version: u32) -> Arc<MemoryCluster> {
 }
 
 fn feed(cluster: &Arc<MemoryCluster>, urls: impl IntoIterator<Item = String>) -> PriceFeed {
-    let source = |url| PriceSource {
+    feed_at(cluster, urls, clock())
+}
+
+fn feed_at(
+    cluster: &Arc<MemoryCluster>,
+    urls: impl IntoIterator<Item = String>,
+    clock: Arc<TestClock>,
+) -> PriceFeed {
+    let source = |url: String| PriceSource {
+        time_pointer: url.ends_with("dated").then(|| "/t".into()),
         url,
         pointer: "/p".into(),
-        time_pointer: None,
     };
     let config = PriceSection {
         currency: "USD".into(),
@@ -58,7 +93,34 @@ fn feed(cluster: &Arc<MemoryCluster>, urls: impl IntoIterator<Item = String>) ->
         lifetime_ms: 1_800_000,
         source: urls.into_iter().map(source).collect(),
     };
-    PriceFeed::new(config, cluster.clone(), Arc::new(SystemClock)).unwrap()
+    PriceFeed::new(Some(config), cluster.clone(), clock).unwrap()
+}
+
+async fn fault(feed: &mut PriceFeed, kind: &str) -> Option<String> {
+    let mut faults = feed.step().await.into_iter();
+    faults.find(|it| it.kind == kind).map(|it| it.detail)
+}
+
+/// Polls now and then every ten minutes, and returns the faults after the last poll.
+async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<Fault> {
+    let mut faults = Vec::new();
+    for step in 0..=minutes / 10 {
+        let wait_ms = if step == 0 { 1 } else { 10 * MINUTE_MS };
+        clock.0.fetch_add(wait_ms, Ordering::Relaxed);
+        feed.poller.as_mut().unwrap().next_poll = Instant::now();
+        faults = feed.step().await;
+    }
+    faults
+}
+
+fn apply(cluster: &MemoryCluster, clock: &TestClock, body: Body) {
+    let committed = cluster.propose_now(compose("test", clock.now_ms(), body));
+    let outcome = committed.unwrap().outcome;
+    assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+}
+
+fn kinds(faults: &[Fault]) -> Vec<&str> {
+    faults.iter().map(|fault| fault.kind.as_str()).collect()
 }
 
 fn current(cluster: &MemoryCluster) -> Option<u64> {
@@ -87,10 +149,10 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     let paths = ["outlier", "a", "html", "b"];
     let mut feed = feed(&cluster, paths.map(|path| format!("{base}/{path}")));
-    assert_eq!(feed.step().await, None);
+    assert_eq!(feed.step().await, []);
     assert_eq!(current(&cluster), Some(51_000_000));
     let proposals = cluster.proposal_count();
-    assert_eq!(feed.step().await, None);
+    assert_eq!(feed.step().await, []);
     assert_eq!(cluster.proposal_count(), proposals);
 }
 
@@ -106,7 +168,7 @@ async fn one_working_source_gives_no_price_and_every_failure_is_named() {
         .to_vec();
     urls.push(format!("http://{}/", dead.local_addr().unwrap()));
     let mut feed = feed(&cluster, urls);
-    let fault = feed.step().await.unwrap();
+    let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
     for cause in [
         "0.05;",
         "invalid JSON",
@@ -124,8 +186,8 @@ async fn one_working_source_gives_no_price_and_every_failure_is_named() {
 async fn a_source_that_never_responds_times_out() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     let mut feed = feed(&cluster, [format!("{base}/slow?key=secret")]);
-    feed.source_timeout = Duration::from_millis(100);
-    let fault = feed.step().await.unwrap();
+    feed.poller.as_mut().unwrap().source_timeout = Duration::from_millis(100);
+    let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
     assert!(fault.contains("timed out"), "{fault}");
     assert!(!fault.contains("secret"), "{fault}");
     assert_eq!(current(&cluster), None);
@@ -143,7 +205,88 @@ async fn only_the_leader_of_a_finalized_cluster_reports() {
     for cluster in [follower, cluster(PRICE_VERSION - 1)] {
         let proposals = cluster.proposal_count();
         let mut feed = feed(&cluster, ["a", "b"].map(|path| format!("{base}/{path}")));
-        assert_eq!(feed.step().await, None);
+        assert_eq!(feed.step().await, []);
         assert_eq!(cluster.proposal_count(), proposals);
     }
+}
+
+#[tokio::test]
+async fn a_dead_or_disagreeing_source_is_reported_after_a_lifetime_while_the_price_continues() {
+    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let urls = ["moving", "moving?2", "error", "outlier"].map(|path| format!("{base}/{path}"));
+    let mut feed = feed_at(&cluster, urls, clock.clone());
+    assert_eq!(poll_for(&mut feed, &clock, 20).await, []);
+    let faults = poll_for(&mut feed, &clock, 10).await;
+    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    let detail = &faults[0].detail;
+    assert!(detail.contains("429"), "{detail}");
+    assert!(detail.contains("9 instead of 0.05"), "{detail}");
+    assert!(current(&cluster).is_some());
+}
+
+#[tokio::test]
+async fn frozen_sources_do_not_outvote_a_live_one() {
+    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let urls = ["a", "b", "dated"].map(|path| format!("{base}/{path}"));
+    let mut feed = feed_at(&cluster, urls, clock.clone());
+    let faults = poll_for(&mut feed, &clock, 50).await;
+    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    let faults = poll_for(&mut feed, &clock, 40).await;
+    assert_eq!(kinds(&faults), [PRICE_FAULT, PRICE_SOURCE_FAULT]);
+    assert!(faults[0].detail.contains("frozen at 0.052"), "{faults:?}");
+}
+
+#[tokio::test]
+async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
+    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let urls = ["a", "moving", "dated"].map(|path| format!("{base}/{path}"));
+    let mut feed = feed_at(&cluster, urls, clock.clone());
+    let faults = poll_for(&mut feed, &clock, 300).await;
+    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    assert!(!faults[0].detail.contains("frozen"), "{faults:?}");
+}
+
+#[tokio::test]
+async fn a_price_that_never_changes_expires_however_often_the_leader_changes() {
+    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
+    for hour in 1..=8 {
+        let mut feed = feed_at(&cluster, urls.clone(), clock.clone());
+        let faults = poll_for(&mut feed, &clock, 60).await;
+        let is_unavailable = kinds(&faults).contains(&PRICE_FAULT);
+        assert_eq!(is_unavailable, hour > 6, "hour {hour}: {faults:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_manual_price_that_the_feed_contradicts_is_reported() {
+    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
+    let mut feed = feed_at(&cluster, urls, clock.clone());
+    let manual = |nano| sample_price("USD", nano, clock.now_ms());
+    apply(&cluster, &clock, manual(55_000_000));
+    assert_eq!(feed.step().await, []);
+    apply(&cluster, &clock, manual(500_000_000));
+    let fault = fault(&mut feed, PRICE_SOURCE_FAULT).await.unwrap();
+    assert!(fault.contains("0.5 USD is more than 20%"), "{fault}");
+}
+
+#[tokio::test]
+async fn an_offered_gateway_needs_a_price_in_its_currency_also_without_a_feed() {
+    let (cluster, clock) = (cluster(COMMAND_VERSION), clock());
+    let mut feed = PriceFeed::new(None, cluster.clone(), clock.clone()).unwrap();
+    feed.grace = Duration::ZERO;
+    assert_eq!(feed.step().await, []);
+    let settings = Settings {
+        gateway: Some(sample_gateway().into()),
+        ..sample_settings()
+    };
+    apply(&cluster, &clock, change_settings(settings));
+    let missing = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    assert!(missing.contains("the gateways buy nothing"), "{missing}");
+    apply(&cluster, &clock, sample_price("EUR", 1, clock.now_ms()));
+    let mismatch = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    assert!(mismatch.contains("in USD, but"), "{mismatch}");
+    apply(&cluster, &clock, sample_price("USD", 1, clock.now_ms()));
+    assert_eq!(feed.step().await, []);
 }

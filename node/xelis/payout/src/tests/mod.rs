@@ -17,6 +17,7 @@ mod rows;
 mod rules;
 mod scanner;
 mod schedule;
+mod sellers;
 mod service;
 mod settler;
 mod simulation;

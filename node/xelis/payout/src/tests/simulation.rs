@@ -9,7 +9,7 @@ use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::testing::simulate;
 use raftpool_payout::{LeftOutReason, Simulation};
 
-async fn simulated(driver: &Node<PayoutDriver>) -> Simulation {
+pub(super) async fn simulated(driver: &Node<PayoutDriver>) -> Simulation {
     let insight = driver.control_loop.insight().lock().clone();
     let ctx = driver.control_loop.context();
     simulate(&ctx, insight).await.unwrap()

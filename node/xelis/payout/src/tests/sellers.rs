@@ -1,0 +1,64 @@
+//! Payouts to a miner who has chosen a payment gateway.
+
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AddressProof, OpenOwnerSession, Provider, Settings};
+use raftpool_ledger::testing::{
+    as_user, change_settings, confirm_destination, register_user, sample_destination,
+    sample_gateway, sample_price, sign_destination,
+};
+use raftpool_ledger::{Clock, Outcome};
+use raftpool_payout::LeftOutReason;
+
+use super::fixtures::{miner, settings};
+use super::rules::AMOUNT;
+use super::simulation::simulated;
+use super::world::World;
+
+/// Miner 1 has a balance and a PayPal destination in effect, under terms in USD.
+fn with_seller() -> World {
+    let (world, seller) = (World::new(), miner(1));
+    world.credit(&seller, AMOUNT);
+    let session = OpenOwnerSession {
+        miner: seller.clone(),
+        session_hash: vec![1; 32],
+        challenge: vec![1; 16],
+        expires_at_ms: world.clock.now_ms() + 60_000,
+    };
+    let proof = AddressProof {
+        miner: seller.clone(),
+        owner_session_hash: vec![1; 32],
+    };
+    for body in [
+        change_settings(Settings {
+            gateway: Some(sample_gateway().into()),
+            ..settings()
+        }),
+        register_user(1, "farm", "session"),
+        Body::OpenOwnerSession(session),
+        as_user("session", Change::OwnAddress(proof)),
+        sample_destination("session", &seller, Provider::Paypal, 1),
+        sign_destination(&seller, 1),
+        confirm_destination(&seller, 1),
+    ] {
+        let outcome = world.propose(body);
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+    }
+    world
+}
+
+#[tokio::test]
+async fn a_seller_is_skipped_for_the_gateway_and_paid_on_chain_without_a_usable_price() {
+    let world = with_seller();
+    let mut driver = world.driver();
+    world.propose(sample_price("USD", 1_000_000_000, world.clock.now_ms()));
+    let seen = simulated(&driver).await;
+    let reason = LeftOutReason::Gateway("the balance is below the minimum".into());
+    assert_eq!((seen.payees.len(), &seen.left_out[0].reason), (0, &reason));
+
+    world.propose(sample_price("EUR", 1_000_000_000, world.clock.now_ms()));
+    assert_eq!(simulated(&driver).await.payees[0].address, miner(1));
+    world.finish(&mut driver).await;
+    assert!(world.executed_to(&miner(1)) > 0);
+    world.check_books();
+}
