@@ -26,6 +26,7 @@ mod last_stop;
 mod launch;
 mod metrics;
 mod naming;
+mod onboarding;
 mod payouts;
 mod price;
 mod report;
@@ -72,6 +73,7 @@ pub(crate) use accounts::keys::KEY_FAULT;
 pub use founding::FoundingError;
 pub use interference::{Interference, WrapCluster};
 pub(crate) use last_stop::{LastStop, file_in as file_of_last_stop};
+pub(crate) use price::Poller as PricePoller;
 pub(crate) use report::EXPIRED_FAULT;
 
 /// Reasons of a fatal stop that are kept: the first is what matters.

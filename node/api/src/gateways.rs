@@ -10,6 +10,15 @@ pub struct Onboarding {
     pub url: String,
 }
 
+/// Why onboarding cannot start.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OnboardingError {
+    /// The pool's Stripe account cannot pay the miner's country.
+    UnsupportedCountry,
+    /// The pool cannot use Stripe; a message for the miner.
+    Unavailable(String),
+}
+
 /// The providers that this node is configured for.
 pub trait GatewayAccess: Send + Sync + 'static {
     /// Creates a Stripe connected account unless `account` names one, and returns a link to Stripe's
@@ -17,18 +26,18 @@ pub trait GatewayAccess: Send + Sync + 'static {
     /// the browser to `return_url` when the form is left or the link has expired.
     ///
     /// # Errors
-    /// A message without secrets, when Stripe is not configured or does not respond.
+    /// See [`OnboardingError`].
     fn stripe_onboarding<'a>(
         &'a self,
         account: Option<&'a str>,
         country: &'a str,
         return_url: &'a str,
-    ) -> BoxFuture<'a, Result<Onboarding, String>>;
+    ) -> BoxFuture<'a, Result<Onboarding, OnboardingError>>;
 
     /// Whether a connected account can receive transfers.
     ///
     /// # Errors
-    /// As [`GatewayAccess::stripe_onboarding`].
+    /// A message without secrets, when Stripe is not configured or does not respond.
     fn is_stripe_account_ready<'a>(
         &'a self,
         account: &'a str,

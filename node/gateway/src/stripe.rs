@@ -2,12 +2,15 @@
 //!
 //! Stripe keeps an idempotency key for 24 hours and replays its first response, even an internal error.
 //! The key is therefore also the transfer's group, by which the transfer can be found at any time.
+//!
+//! Accounts are created through Accounts v1, because v2 requires the miner's email address and older
+//! platforms must first register for it. New platforms enable v1 in Stripe's dashboard.
 
 use serde_json::Value;
 
 use crate::Money;
 use crate::provider::{
-    Call, Listed, Listing, PartialReversal, Payment, Provider, ProviderError, Record, Status,
+    Attribution, Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 use crate::transport::{
     FORM, PAGES_MAX, Response, Transport, form, identifier, malformed, path_of, too_many_pages,
@@ -16,6 +19,14 @@ use crate::transport::{
 const API_VERSION: &str = "2026-10-28.endive";
 const TRANSFERS: &str = "/v1/transfers";
 const ACCOUNTS: &str = "/v1/accounts";
+/// Stripe transfers across borders only among the US, the UK, Canada, Switzerland and the EEA.
+const CROSS_BORDER_COUNTRIES: [&str; 34] = [
+    "US", "GB", "CA", "CH", "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR",
+    "HR", "HU", "IE", "IS", "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE",
+    "SI", "SK",
+];
+/// The most of Stripe's message that an error repeats.
+const MESSAGE_CHARS_MAX: usize = 500;
 
 /// A client of one Stripe platform account.
 pub struct Stripe {
@@ -35,30 +46,42 @@ impl Stripe {
         }
     }
 
-    /// Creates a connected account that can only receive transfers, and returns its ID. An empty
-    /// `country` means the platform's.
+    /// Creates a connected account under the full service agreement, which cross-border transfers
+    /// require, and returns its ID. An empty `country` means the platform's. Returns `None` without
+    /// creating an account if the platform cannot pay that country.
     ///
     /// # Errors
-    /// See [`ProviderError`]. An account whose ID is lost is never used.
-    pub async fn create_account(&self, country: &str) -> Result<String, ProviderError> {
+    /// See [`ProviderError`]; a rejection has Stripe's message, and is meant for the operator. An
+    /// account whose ID is lost is never used.
+    pub async fn create_account(&self, country: &str) -> Result<Option<String>, ProviderError> {
         let mut fields = vec![
-            ("type", "express"),
+            ("controller[stripe_dashboard][type]", "express"),
+            ("controller[fees][payer]", "application"),
+            ("controller[losses][payments]", "application"),
             ("capabilities[transfers][requested]", "true"),
+            // Under the full agreement, Stripe must approve a platform that requests transfers alone.
+            ("capabilities[card_payments][requested]", "true"),
         ];
         if !country.is_empty() {
-            fields.push(("country", country));
-            // Stripe offers the recipient agreement only outside the platform's own country.
-            if self.get("/v1/account").await?["country"] != country {
-                fields.push(("tos_acceptance[service_agreement]", "recipient"));
+            if !self.can_pay_country(country).await? {
+                return Ok(None);
             }
+            fields.push(("country", country));
         }
-        identifier(&self.post(ACCOUNTS, &fields, None).await?["id"])
+        let response = self.post(ACCOUNTS, &fields, None).await?;
+        let error = &response.body["error"];
+        let is_about_country =
+            error["code"] == "country_unsupported" || error["param"] == "country";
+        if is_about_country && !country.is_empty() {
+            return Ok(None);
+        }
+        identifier(&explained(response)?["id"]).map(Some)
     }
 
     /// A single-use link to Stripe's onboarding form, which expires within minutes.
     ///
     /// # Errors
-    /// See [`ProviderError`].
+    /// As [`Stripe::create_account`].
     pub async fn onboarding_url(
         &self,
         account: &str,
@@ -70,7 +93,7 @@ impl Stripe {
             ("refresh_url", return_url),
             ("return_url", return_url),
         ];
-        let link = self.post("/v1/account_links", &fields, None).await?;
+        let link = explained(self.post("/v1/account_links", &fields, None).await?)?;
         let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
         let url = link["url"].as_str().filter(is_web);
         url.map(str::to_owned).ok_or_else(malformed)
@@ -85,6 +108,32 @@ impl Stripe {
         Ok(account["capabilities"]["transfers"] == "active")
     }
 
+    async fn can_pay_country(&self, country: &str) -> Result<bool, ProviderError> {
+        let platform = self.get("/v1/account").await?;
+        let own = platform["country"].as_str().ok_or_else(malformed)?;
+        let is_in_region = |code: &str| CROSS_BORDER_COUNTRIES.contains(&code);
+        Ok(own == country || is_in_region(own) && is_in_region(country))
+    }
+
+    /// Stripe uses the same codes for restrictions of the platform and of the connected account, so a
+    /// rejection counts against the account only if its own state confirms it.
+    async fn attribute(&self, summary: String, account: &str) -> ProviderError {
+        let found = match path_of(ACCOUNTS, account) {
+            Ok(path) => self.get(&path).await,
+            Err(error) => return error,
+        };
+        match found {
+            Ok(account) if account["capabilities"]["transfers"] != "active" => {
+                ProviderError::Rejected(summary)
+            }
+            Ok(account) if account["tos_acceptance"]["service_agreement"] == "recipient" => {
+                let cause = "the connected account has the recipient service agreement";
+                ProviderError::Account(format!("{summary}; {cause}"))
+            }
+            _ => ProviderError::Account(summary),
+        }
+    }
+
     async fn get(&self, path: &str) -> Result<Value, ProviderError> {
         let headers = self.headers();
         success(self.transport.send(path, &headers, None).await?)
@@ -95,17 +144,14 @@ impl Stripe {
         path: &str,
         fields: &[(&str, &str)],
         key: Option<&str>,
-    ) -> Result<Value, ProviderError> {
+    ) -> Result<Response, ProviderError> {
         let mut headers = self.headers();
         headers.push(("content-type", FORM));
         if let Some(key) = key {
             headers.push(("idempotency-key", key));
         }
-        success(
-            self.transport
-                .send(path, &headers, Some(form(fields)))
-                .await?,
-        )
+        let body = Some(form(fields));
+        self.transport.send(path, &headers, body).await
     }
 
     fn headers(&self) -> Vec<(&'static str, &str)> {
@@ -133,7 +179,7 @@ impl Provider for Stripe {
         Box::pin(async move {
             let amount = payment.amount.minor(decimals(&payment.amount.currency));
             let amount =
-                amount.ok_or_else(|| ProviderError::Rejected("fractional amount".into()))?;
+                amount.ok_or_else(|| ProviderError::Account("fractional amount".into()))?;
             let amount = amount.to_string();
             let currency = payment.amount.currency.to_ascii_lowercase();
             let fields = [
@@ -143,7 +189,17 @@ impl Provider for Stripe {
                 ("transfer_group", payment.key.as_str()),
             ];
             let key = Some(payment.key.as_str());
-            identifier(&self.post(TRANSFERS, &fields, key).await?["id"])
+            let response = self.post(TRANSFERS, &fields, key).await?;
+            let is_about_destination = matches!(
+                response.body["error"]["code"].as_str(),
+                Some("resource_missing" | "insufficient_capabilities_for_transfer")
+            );
+            match success(response) {
+                Err(ProviderError::Rejected(summary)) if !is_about_destination => {
+                    Err(self.attribute(summary, &payment.destination).await)
+                }
+                result => identifier(&result?["id"]),
+            }
         })
     }
 
@@ -169,7 +225,8 @@ impl Provider for Stripe {
                 status,
                 // Stripe bills Connect fees monthly, not with the transfer.
                 fee: None,
-                is_pool_at_fault: false,
+                cause: String::new(),
+                attribution: Attribution::Nobody,
             }))
         })
     }
@@ -246,6 +303,23 @@ fn success(response: Response) -> Result<Value, ProviderError> {
     )
 }
 
+/// Adds Stripe's message to a rejection, because those that concern the platform's setup have no code.
+/// Words that contain a key or an account's ID are left out.
+fn explained(response: Response) -> Result<Value, ProviderError> {
+    let is_private = |word: &str| ["acct_", "sk_", "rk_"].iter().any(|it| word.contains(it));
+    let message = response.body["error"]["message"].as_str();
+    let words = message.unwrap_or_default().split_whitespace();
+    let message = Vec::from_iter(words.filter(|word| !is_private(word))).join(" ");
+    let printable = message.chars().filter(|it| !it.is_control());
+    let message: String = printable.take(MESSAGE_CHARS_MAX).collect();
+    success(response).map_err(|error| match error {
+        ProviderError::Rejected(summary) if !message.is_empty() => {
+            ProviderError::Rejected(format!("{summary}: {message}"))
+        }
+        error => error,
+    })
+}
+
 fn read(transfer: &Value) -> Option<(Payment, Status)> {
     let currency = transfer["currency"].as_str()?;
     let payment = Payment {
@@ -255,6 +329,7 @@ fn read(transfer: &Value) -> Option<(Payment, Status)> {
             .to_owned(),
         destination: transfer["destination"].as_str()?.to_owned(),
         amount: Money::from_minor(currency, transfer["amount"].as_u64()?, decimals(currency))?,
+        sender: String::new(),
     };
     let status = match transfer["reversed"].as_bool()? {
         true => Status::Reversed,
@@ -266,16 +341,10 @@ fn read(transfer: &Value) -> Option<(Payment, Status)> {
 fn listed(transfer: &Value) -> Option<Listed> {
     let (Payment { amount, .. }, status) = read(transfer)?;
     let (currency, reversed) = (&amount.currency, transfer["amount_reversed"].as_u64()?);
-    let mut partial_reversal = None;
-    if status == Status::Paid && reversed > 0 {
-        // A transfer includes its ten most recent reversals.
-        let reversals = transfer["reversals"]["data"].as_array()?.iter();
-        let latest = reversals.filter_map(|it| it["created"].as_u64()).max()?;
-        partial_reversal = Some(PartialReversal {
-            amount: Money::from_minor(currency, reversed, decimals(currency))?,
-            latest_ms: latest.checked_mul(1_000)?,
-        });
-    }
+    let partial_reversal = match status == Status::Paid && reversed > 0 {
+        true => Some(Money::from_minor(currency, reversed, decimals(currency))?),
+        false => None,
+    };
     Some(Listed {
         key: identifier(&transfer["transfer_group"]).ok()?,
         reference: identifier(&transfer["id"]).ok()?,

@@ -14,7 +14,7 @@ use raftpool_api::{AccountParts, Accounts};
 use raftpool_notify::Ways;
 use raftpool_secrets::Keyring;
 
-use super::gateways::NodeGateways;
+use super::onboarding::NodeGateways;
 use crate::config::RawConfig;
 use courier::NodeCourier;
 
@@ -24,6 +24,7 @@ pub(super) use notifier::Notifier;
 pub(super) struct NodeAccounts {
     pub(super) api: Accounts,
     pub(super) keys: Arc<Keyring>,
+    pub(super) gateways: Arc<NodeGateways>,
     ways: Arc<Ways>,
     site_url: Option<String>,
     /// The explorers' URL templates for a transaction, by the name of the coin.
@@ -42,18 +43,20 @@ impl NodeAccounts {
             tracing::error!(%error, "notification channel disabled");
         }
         let (keys, ways) = (Arc::new(section.read_keys()?), Arc::new(config.ways()?));
+        let gateways = Arc::new(NodeGateways::new(&config));
         let parts = AccountParts {
             keys: keys.clone(),
             site_url: config.site_url(),
             pool_name: config.public.pool_name.clone(),
             courier: Arc::new(NodeCourier::new(ways.clone(), &config.notices)),
-            gateways: Arc::new(NodeGateways::new(&config)),
+            gateways: gateways.clone(),
             registry: registry.clone(),
             hashing_nice: section.hashing_nice.into(),
         };
         Ok(Some(Self {
             api: Accounts::start(parts).context("cannot start the accounts service")?,
             keys,
+            gateways,
             ways,
             transaction_urls: transaction_urls(&config),
             site_url: config.site_url(),

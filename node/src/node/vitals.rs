@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::accounts::keys::KeyFit;
 use super::archive::NodeArchive;
 use super::coin::NodeCoins;
+use super::onboarding::NodeGateways;
 use crate::disk::{Level, Space};
 
 /// Between two looks.
@@ -35,6 +36,7 @@ pub(super) struct Seen {
     pub(super) clock_offset_ms: Mutex<Option<i64>>,
     pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
     pub(super) archive: OnceLock<Arc<NodeArchive>>,
+    pub(super) gateways: OnceLock<Arc<NodeGateways>>,
 }
 
 /// The longest share interval of any node. It is kept for as long as a silence that began under it can last.

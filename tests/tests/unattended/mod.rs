@@ -7,6 +7,7 @@ mod configuration;
 mod health;
 mod poison;
 mod price;
+mod stripe;
 
 use anyhow::{Context, Result};
 use raftpool_tests::command::run;

@@ -1,12 +1,61 @@
 //! The fake Stripe: connected accounts, and transfers under idempotency keys that last 24 hours.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 
-use super::{FakePayment, FakeRequest, FakeResponse, Fault, SECRET, State};
+use super::{Fake, FakePayment, FakeRequest, FakeResponse, Fault, SECRET, State};
 use crate::{DAY_MS, Status};
 
 const INVALID: &str = "invalid_request_error";
 const COUNTRY: &str = "US";
+/// Some of the countries to which a platform in the US can transfer.
+const PAYABLE_COUNTRIES: [&str; 6] = [COUNTRY, "CA", "CH", "DE", "FR", "GB"];
+/// Some of the countries in which Stripe opens no account under the full service agreement.
+const UNSUPPORTED_COUNTRIES: [&str; 2] = ["IS", "NG"];
+
+/// The platform's settings, and what Stripe knows of its connected accounts.
+#[derive(Default)]
+pub(super) struct Platform {
+    rejects_accounts_v1: bool,
+    pays_recipient_accounts: bool,
+    /// By account ID; an account that is not listed is domestic and has the full agreement.
+    profiles: BTreeMap<String, Profile>,
+}
+
+struct Profile {
+    country: String,
+    is_recipient: bool,
+}
+
+impl Fake {
+    /// Whether Stripe creates accounts through Accounts v1, which a new platform must enable.
+    pub fn set_accounts_v1_support(&self, is_enabled: bool) {
+        self.shared.state.lock().platform.rejects_accounts_v1 = !is_enabled;
+    }
+
+    /// Puts a Stripe account abroad and under the recipient service agreement. Only older platforms
+    /// can pay it.
+    pub fn set_recipient_agreement(&self, account: &str, is_payable: bool) {
+        let profile = Profile {
+            country: "DE".into(),
+            is_recipient: true,
+        };
+        let mut state = self.shared.state.lock();
+        state.platform.profiles.insert(account.to_owned(), profile);
+        state.platform.pays_recipient_accounts = is_payable;
+    }
+}
+
+impl Platform {
+    fn can_pay(&self, account: &str) -> bool {
+        match self.profiles.get(account) {
+            Some(profile) if profile.is_recipient => self.pays_recipient_accounts,
+            Some(profile) => PAYABLE_COUNTRIES.contains(&profile.country.as_str()),
+            None => true,
+        }
+    }
+}
 
 pub(super) fn handle(
     state: &mut State,
@@ -25,8 +74,10 @@ pub(super) fn handle(
             .position("tr_", id)
             .map(|at| (200, transfer(state, at))),
         ("POST", ["v1", "accounts"]) => Some(create_account(state, request)),
-        ("GET", ["v1", "account"]) => Some(account("acct_platform", true)),
-        ("GET", ["v1", "accounts", id]) => state.accounts.get(*id).map(|it| account(id, *it)),
+        ("GET", ["v1", "account"]) => Some(account(state, "acct_platform", true)),
+        ("GET", ["v1", "accounts", id]) => {
+            (state.accounts.get(*id)).map(|it| account(state, id, *it))
+        }
         ("POST", ["v1", "account_links"]) => link(state, request),
         _ => None,
     };
@@ -64,7 +115,10 @@ fn execute(state: &mut State, request: &FakeRequest, fault: Option<Fault>) -> Fa
         (Some(Fault::ErrorBefore), _) => return internal_error,
         (Some(Fault::InsufficientFunds), _) => return error(400, INVALID, "balance_insufficient"),
         (_, None) => return error(400, INVALID, "resource_missing"),
-        (_, Some(false)) => return error(400, INVALID, "transfers_not_allowed"),
+        (_, Some(false)) => return error(400, INVALID, "insufficient_capabilities_for_transfer"),
+        (_, Some(true)) if !state.platform.can_pay(request.field("destination")) => {
+            return error(400, INVALID, "transfers_not_allowed");
+        }
         (_, Some(true)) => {}
     }
     state.payments.push(FakePayment {
@@ -134,22 +188,49 @@ fn list(state: &State, request: &FakeRequest) -> FakeResponse {
 }
 
 fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
-    let is_domestic = ["", COUNTRY].contains(&request.field("country"));
-    if is_domestic && request.field("tos_acceptance[service_agreement]") == "recipient" {
+    let country = request.fields["country"].as_str().unwrap_or(COUNTRY);
+    let is_recipient = request.field("tos_acceptance[service_agreement]") == "recipient";
+    if state.platform.rejects_accounts_v1 {
+        return error_without_code(
+            "Stripe no longer recommends Accounts v1 for new Connect integrations. Create connected \
+             accounts with POST /v2/core/accounts instead, or enable Accounts v1 support for \
+             acct_platform in the Dashboard.",
+        );
+    }
+    let is_offered = match is_recipient {
+        true => country != COUNTRY,
+        false => !UNSUPPORTED_COUNTRIES.contains(&country),
+    };
+    if !is_offered {
         return error(400, INVALID, "country_unsupported");
     }
+    if !is_recipient && request.field("capabilities[card_payments][requested]") != "true" {
+        return error_without_code(
+            "Your platform needs approval for accounts to have requested the `transfers` capability \
+             without the `card_payments` capability.",
+        );
+    }
     let id = format!("acct_fake{}", state.accounts.len());
+    let profile = Profile {
+        country: country.to_owned(),
+        is_recipient,
+    };
     state.accounts.insert(id.clone(), false);
-    account(&id, false)
+    state.platform.profiles.insert(id.clone(), profile);
+    account(state, &id, false)
 }
 
-fn account(id: &str, is_ready: bool) -> FakeResponse {
+fn account(state: &State, id: &str, is_ready: bool) -> FakeResponse {
+    let profile = state.platform.profiles.get(id);
+    let is_recipient = profile.is_some_and(|it| it.is_recipient);
+    let agreement = if is_recipient { "recipient" } else { "full" };
     let transfers = if is_ready { "active" } else { "inactive" };
     let body = json!({
         "id": id,
         "object": "account",
-        "country": COUNTRY,
+        "country": profile.map_or(COUNTRY, |it| it.country.as_str()),
         "capabilities": {"transfers": transfers},
+        "tos_acceptance": {"service_agreement": agreement},
     });
     (200, body)
 }
@@ -162,4 +243,8 @@ fn link(state: &State, request: &FakeRequest) -> Option<FakeResponse> {
 
 fn error(status: u16, kind: &str, code: &str) -> FakeResponse {
     (status, json!({"error": {"type": kind, "code": code}}))
+}
+
+fn error_without_code(message: &str) -> FakeResponse {
+    (400, json!({"error": {"type": INVALID, "message": message}}))
 }

@@ -1,0 +1,73 @@
+//! Which accounts are created at Stripe, and who is the cause when Stripe rejects a request.
+
+use raftpool_gateway::fake::{Fake, Fault, SECRET};
+use raftpool_gateway::{AlarmKind, Provider, ProviderError, Stripe};
+use raftpool_ledger::command::{Provider as ProviderId, SaleState};
+
+use crate::providers::payment;
+use crate::scene::{DAY_MS, MINER, MINUTE_MS, Scene, TestClock, transport};
+
+async fn platform() -> (Fake, Stripe) {
+    let fake = Fake::stripe(TestClock::start()).await.unwrap();
+    let stripe = Stripe::new(transport(&fake), SECRET);
+    (fake, stripe)
+}
+
+#[tokio::test]
+async fn no_account_is_created_in_a_country_that_the_platform_cannot_pay() {
+    let (fake, stripe) = platform().await;
+    // Stripe would open the first account and reject its transfers; it declines the last itself.
+    for country in ["AU", "NG", "ZZ", "IS"] {
+        assert_eq!(stripe.create_account(country).await, Ok(None), "{country}");
+    }
+    let mut exchanges = fake.exchanges().into_iter();
+    assert!(!exchanges.any(|(request, (status, _))| request.method == "POST" && status == 200));
+}
+
+#[tokio::test]
+async fn a_platform_without_accounts_v1_is_told_stripes_reason() {
+    let (fake, stripe) = platform().await;
+    fake.set_accounts_v1_support(false);
+    let cause = stripe.create_account("DE").await.unwrap_err().to_string();
+    assert!(cause.contains("enable Accounts v1 support"), "{cause}");
+    assert!(!cause.contains("acct_"), "{cause}");
+    fake.set_accounts_v1_support(true);
+    assert!(stripe.create_account("DE").await.unwrap().is_some());
+}
+
+#[tokio::test]
+async fn a_rejection_counts_against_an_account_only_if_it_cannot_receive_transfers() {
+    let (fake, stripe) = platform().await;
+    let account = stripe.create_account("").await.unwrap().unwrap();
+    fake.fail_next(Fault::Invalid);
+    let inactive = stripe.pay(&payment("1", &account)).await;
+    assert!(matches!(inactive, Err(ProviderError::Rejected(_))));
+    let missing = stripe.pay(&payment("2", "acct_missing")).await;
+    assert!(matches!(missing, Err(ProviderError::Rejected(_))));
+    fake.onboard(&account);
+    fake.fail_next(Fault::Invalid);
+    let active = stripe.pay(&payment("3", &account)).await;
+    assert!(matches!(active, Err(ProviderError::Account(_))));
+}
+
+#[tokio::test]
+async fn an_account_with_the_recipient_agreement_is_kept_and_paid_where_stripe_allows_it() {
+    let mut scene = Scene::start(ProviderId::Stripe).await;
+    let balance_atomic = scene.balance_atomic();
+    scene.fake.set_recipient_agreement("acct_miner", false);
+    for _ in 0..3 {
+        scene.after(DAY_MS + MINUTE_MS).await;
+        assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
+        let detail = &scene.alarms[0].detail;
+        assert!(detail.contains("transfers_not_allowed"), "{detail}");
+        assert!(detail.contains("recipient service agreement"), "{detail}");
+        scene.resume();
+    }
+    assert_eq!(scene.states(), [SaleState::Returned; 3]);
+    assert_eq!(scene.balance_atomic(), balance_atomic);
+    assert!(scene.view(|view| view.destination(MINER)).is_some());
+
+    scene.fake.set_recipient_agreement("acct_miner", true);
+    scene.after(DAY_MS + MINUTE_MS).await;
+    scene.assert_paid_once();
+}
