@@ -18,6 +18,7 @@ mod incentives;
 pub(crate) mod invitee;
 mod keys;
 mod passkeys;
+mod payee_signature;
 mod payout_methods;
 mod profile;
 mod proof;
@@ -179,6 +180,8 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(addresses::own_address))
         .routes(routes!(incentives::account_incentives))
         .routes(routes!(incentives::set_referrer))
+        .routes(routes!(payee_signature::payee_challenge))
+        .routes(routes!(payee_signature::sign_payee))
         .routes(routes!(incentives::account_commissions))
         .routes(routes!(incentives::account_credits))
         .routes(routes!(payout_methods::payout_methods))

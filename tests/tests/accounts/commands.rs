@@ -53,6 +53,10 @@ async fn what_an_operator_does_to_an_account_decides_whether_it_logs_in() -> Res
         .is_refused("second_factor_required")?;
     account("reset-2fa", &["miner"])?;
     miner.log_in("miner", PASSWORD).await?.expect(201)?;
+    holds(
+        &node.refusal(&["account", "confirm-payee"], &["miner", "xet:other"])?,
+        "is not the commission address that the account has chosen",
+    )?;
     account("delete", &["miner"])?;
     miner
         .log_in("miner", PASSWORD)

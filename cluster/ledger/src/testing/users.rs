@@ -170,3 +170,13 @@ pub fn sweep() -> Body {
 fn hash(text: &str) -> Vec<u8> {
     credential_hash(text).to_vec()
 }
+
+/// The signer's consent to a commission payee. The challenge depends only on the user and the payee.
+pub fn sign_payee(user_id: u64, signer: &str, payee: &str) -> Body {
+    Body::SignPayee(SignPayee {
+        user_id,
+        payee: payee.into(),
+        signer: signer.into(),
+        challenge: credential_hash(&format!("{user_id} {payee}"))[..16].to_vec(),
+    })
+}

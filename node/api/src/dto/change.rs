@@ -153,6 +153,7 @@ impl From<&view::Change> for ChangeKind {
                 UserAction::CredentialsEnded => Self::AccountLoggedOut,
                 UserAction::Deleted => Self::AccountDeleted,
                 UserAction::PasswordSet => Self::PasswordSet,
+                UserAction::PayeeConfirmed => Self::PayeeConfirmed,
                 UserAction::FactorsChanged => Self::FactorsChanged,
                 UserAction::Invited => Self::OperatorInvited,
                 UserAction::InvitationRevoked => Self::InvitationRevoked,

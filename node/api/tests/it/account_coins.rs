@@ -190,6 +190,20 @@ async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() ->
             .await?
             .expect(200)?;
     }
+    // The first payee in Monero needs a signature of the payee in XELIS.
+    for (account, is_here, status) in [(OF_MONERO, false, 404), (OF_XELIS, true, 200)] {
+        let referrer = &read(farm, account, "/incentives").await?["referrer"];
+        let unsigned = json!([{"payee": MONA, "signer": ALICE, "can_sign_here": is_here}]);
+        assert_eq!(referrer["unsigned_payees"], unsigned);
+        let path = format!("{account}/referrer/challenge");
+        let reply = farm.post(&path, json!({"payee": MONA})).await?;
+        if let Some(text) = reply.expect(status)?["text"].as_str() {
+            let mut body = crate::browser::signed(text);
+            body["payee"] = MONA.into();
+            let path = format!("{account}/referrer/signature");
+            farm.put(&path, body).await?.expect(204)?;
+        }
+    }
     let renamed = json!({"workers": [{"address": MONA, "worker": "cpu"}], "private_name": "Desk"});
     let workers = format!("{OF_MONERO}/workers");
     farm.patch(&workers, renamed).await?.expect(204)?;
