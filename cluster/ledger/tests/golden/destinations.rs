@@ -1,4 +1,4 @@
-//! A destination that the wallet signs for, and its removal.
+//! A destination that the wallet signs for, its removal, and one that awaits a signature.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeByOwner, CredentialKind, Provider};
@@ -16,5 +16,7 @@ pub fn story() -> Vec<Body> {
             removes_destination: true,
             ..ChangeByOwner::default()
         }),
+        log_in(110, CredentialKind::Session, "unsigned destination"),
+        sample_destination("unsigned destination", "seller", Provider::Paypal, 9),
     ]
 }
