@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use super::incentive::ExportedIncentives;
 use super::miner::MinerDetail;
+use super::recovery::RecoveryMethod;
 use super::sale::ExportedSales;
 
 /// Availability and capabilities of the account service.
@@ -186,8 +187,11 @@ pub struct AccountSecurity {
     pub tokens: Vec<AccountKey>,
     /// Read-only links.
     pub links: Vec<AccountKey>,
-    /// Pending changes, which are reverted if the account is secured.
+    /// Pending changes. Securing the account reverts them, except removals of recovery methods.
     pub pending: Vec<PendingChange>,
+    /// The wallets of all coins and the email addresses that can reset the password, excluding those
+    /// that are listed in `pending`.
+    pub recovery_methods: Vec<RecoveryMethod>,
 }
 
 /// A sensitive change that has not taken full effect yet.
