@@ -11,9 +11,8 @@ export function Tabs<T extends string>({
   label: string;
   value: T;
   onChange: (value: T) => void;
-  tabs: readonly { value: T; name: string; isHidden?: boolean; content: () => ReactNode }[];
+  tabs: readonly { value: T; name: string; content: () => ReactNode }[];
 }) {
-  const shown = tabs.filter((tab) => !tab.isHidden);
   return (
     <Radix.Root
       value={value}
@@ -22,19 +21,19 @@ export function Tabs<T extends string>({
     >
       <Radix.List
         aria-label={label}
-        className="flex overflow-x-auto border-b border-line px-3 max-sm:grid max-sm:grid-cols-3 max-sm:px-1"
+        className="flex overflow-x-auto border-b border-line px-3 max-sm:justify-between max-sm:px-1"
       >
-        {shown.map((tab) => (
+        {tabs.map((tab) => (
           <Radix.Trigger
             key={tab.value}
             value={tab.value}
-            className="relative min-h-12 px-3 text-[0.95rem] whitespace-nowrap text-muted outline-offset-[-2px] hover:text-ink data-[state=active]:font-medium data-[state=active]:text-ink data-[state=active]:after:absolute data-[state=active]:after:inset-x-3 data-[state=active]:after:bottom-0 data-[state=active]:after:h-0.5 data-[state=active]:after:bg-accent"
+            className="relative min-h-12 px-3 max-sm:px-2.5 text-[0.95rem] whitespace-nowrap text-muted outline-offset-[-2px] hover:text-ink data-[state=active]:font-medium data-[state=active]:text-ink data-[state=active]:after:absolute data-[state=active]:after:inset-x-3 data-[state=active]:after:bottom-0 data-[state=active]:after:h-0.5 data-[state=active]:after:bg-accent"
           >
             {tab.name}
           </Radix.Trigger>
         ))}
       </Radix.List>
-      {shown.map((tab) => (
+      {tabs.map((tab) => (
         <Radix.Content key={tab.value} value={tab.value} className="outline-offset-[-2px]">
           {tab.content()}
         </Radix.Content>
