@@ -6,16 +6,16 @@ import {
   settingsQuery,
   signDestination,
 } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { destination as words } from "@/lib/messages/destination";
 import { PROVIDERS } from "@/lib/sale";
 import { formatAbsolute } from "@/lib/time";
 import { State } from "@/ui/badge";
 import { Button } from "@/ui/button";
+import { ChangeNote } from "@/ui/change-note";
 import { Problem } from "@/ui/form";
 import { Section } from "@/ui/section";
 import { UnsignedDestination } from "@/ui/signing/destination";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 type Props = { address: string; destination: NonNullable<MinerSettings["destination"]> };
 

@@ -1,9 +1,9 @@
 import { changeSettings, type MinerSettings } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { settings as words } from "@/lib/messages";
+import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** Whether the address is in public lists, and what no switch takes out of the public. */
 export function HiddenSection({ address, settings }: { address: string; settings: MinerSettings }) {

@@ -1,12 +1,12 @@
 import { type FormEvent, useEffect, useRef, useState } from "react";
 import { setLabel } from "@/api/ownership";
+import { type Change, useChange } from "@/api/settings-change";
 import { common, settings as words } from "@/lib/messages";
 import { textWords } from "@/lib/text-words";
 import { Button } from "@/ui/button";
+import { ChangeNote } from "@/ui/change-note";
 import { cx } from "@/ui/cx";
 import { TextField } from "@/ui/field";
-import { type Change, useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** One worker and its label, which is edited in its place. */
 export function LabelRow({

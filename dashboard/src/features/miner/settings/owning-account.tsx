@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { evictAccount, settingsQuery } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { settings as words } from "@/lib/messages";
 import { Button } from "@/ui/button";
+import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** For whoever has signed with the wallet: the account that owns the address, and its eviction. */
 export function OwningAccountSection({ address }: { address: string }) {

@@ -2,13 +2,13 @@ import { useQuery } from "@tanstack/react-query";
 import { useIncentives } from "@/api/incentives";
 import { forgetInvitation, useInvitation } from "@/api/invitation";
 import { bindReferral, referralQuery } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { referral as words } from "@/lib/messages/incentives";
+import { ChangeNote } from "@/ui/change-note";
 import { Note } from "@/ui/form";
 import { BindForm, describeBinding } from "@/ui/incentives/binding";
 import { Loaded } from "@/ui/panel";
 import { Section } from "@/ui/section";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** Binds the address to a referral code, and tells afterwards what came of it. */
 export function ReferralSection({ address }: { address: string }) {

@@ -1,14 +1,14 @@
 import { CircleAlert } from "lucide-react";
 import { useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { poolNow } from "@/lib/clock";
 import { settings as words } from "@/lib/messages";
 import { isInForce } from "@/lib/token";
+import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
 import { Section } from "@/ui/section";
 import { Switch } from "@/ui/switch";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** Whether miners need a token, with a warning where that would keep everybody out. */
 export function RequiredSection({

@@ -2,12 +2,12 @@ import { useQuery } from "@tanstack/react-query";
 import { type FormEvent, useId, useState } from "react";
 import { changeSettings, type MinerSettings } from "@/api/ownership";
 import { poolQuery } from "@/api/queries";
+import { useChange } from "@/api/settings-change";
 import { schemes, settings as words } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
 import { Button } from "@/ui/button";
+import { ChangeNote } from "@/ui/change-note";
 import { Section } from "@/ui/section";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 /** One of those offered; null is what the port or the password says. */
 type Scheme = MinerSettings["scheme"];

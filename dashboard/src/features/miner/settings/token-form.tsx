@@ -1,14 +1,14 @@
 import { type FormEvent, useState } from "react";
 import { type MadeToken, makeToken, type NewToken } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { poolNow } from "@/lib/clock";
 import { settings as words } from "@/lib/messages";
 import { textWords } from "@/lib/text-words";
 import { SPAN } from "@/lib/time";
 import { isKnownWorkerName } from "@/lib/token";
 import { Button } from "@/ui/button";
+import { ChangeNote } from "@/ui/change-note";
 import { SelectField, TextField } from "@/ui/field";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 
 const LASTS_DAYS = { never: null, month: 30, quarter: 90, year: 365 } as const;
 type Lasts = keyof typeof LASTS_DAYS;

@@ -1,11 +1,11 @@
 import { useState } from "react";
 import { type MadeToken, type MinerSettings, type OwnToken, revokeToken } from "@/api/ownership";
+import { useChange } from "@/api/settings-change";
 import { settings as words } from "@/lib/messages";
+import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
 import { Empty } from "@/ui/panel";
 import { Section } from "@/ui/section";
-import { useChange } from "./change";
-import { ChangeNote } from "./change-note";
 import { TokenForm } from "./token-form";
 import { nameOf, TokensTable } from "./tokens-table";
 

@@ -1,15 +1,15 @@
 // A change of what an owner sets: sent once, and read again when nobody knows what came of it.
 
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { isOutcomeUnknown } from "@/api/client";
-import { type MinerSettings, settingsQuery } from "@/api/ownership";
 import { settings as words } from "@/lib/messages";
+import { isOutcomeUnknown } from "./client";
+import { type MinerSettings, settingsQuery } from "./ownership";
 
 export type ChangeState = "idle" | "saving" | "saved" | "refused" | "unknown";
 
 export type Change<V> = {
   state: ChangeState;
-  /** Why it was refused, in the node's words. */
+  /** Why it was rejected. */
   error: string | undefined;
   /** What is known of the settings after a change nobody knows the fate of. */
   note: string;

@@ -1,7 +1,7 @@
 import { CircleHelp } from "lucide-react";
+import type { Change } from "@/api/settings-change";
 import { common, settings as words } from "@/lib/messages";
-import { State } from "@/ui/badge";
-import type { Change } from "./change";
+import { State } from "./badge";
 
 /** What came of a change, as far as it does not stand beside its field. */
 export function ChangeNote({
