@@ -1,5 +1,6 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Answers, problem } from "@/testing/render";
 
@@ -74,7 +75,7 @@ test("a rejected signature is explained and the destination stays unsigned", asy
     [`PUT ${OF_OWNED}/destination/signature`]: problem(403, "signature_wrong", "another wallet"),
   });
   await sign();
-  await screen.findByText(/another wallet/i);
+  await screen.findByText(errors.codes.signature_wrong);
   screen.getByText("Awaiting your wallet’s signature");
 });
 

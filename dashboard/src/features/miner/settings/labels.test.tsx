@@ -1,5 +1,6 @@
 import { fireEvent, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Asked, problem } from "@/testing/render";
 
@@ -68,11 +69,11 @@ test("a label that is too long is refused beside its field, and not sent", async
   expect(changes()).toEqual([]);
 });
 
-test("a refused label stays in its field, with the node's words", async () => {
+test("a refused label stays in its field, with an explanation", async () => {
   showOwned({ answers: { [`PUT ${LABEL_OF_RIG1}`]: problem(400, "refused", "too many labels") } });
   const { labels, field } = await edit("Cellar");
   fireEvent.submit(field);
-  expect((await labels.findByRole("alert")).textContent).toContain("too many labels");
+  expect((await labels.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(field).toHaveProperty("value", "Cellar");
 });
 

@@ -1,6 +1,7 @@
 import { fireEvent, screen } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { noteInvitation } from "@/api/invitation";
+import { errors } from "@/lib/messages/errors";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, OFF, ON, UNBOUND } from "@/testing/incentives";
 import { OF_OWNED, showOwned } from "@/testing/owner";
@@ -12,7 +13,7 @@ const PATH = `${OF_OWNED}/referral`;
 const kept = () => localStorage.getItem("raftpool.referral");
 
 test.each([
-  ["refused", problem(409, "refused", "no such code"), /no such code/],
+  ["refused", problem(409, "refused", "no such code"), errors.codes.refused],
   ["not answered", problem(504, "outcome_unknown", "late"), /reloaded/],
 ])("a remembered code that is %s is kept until it is bound", async (_, failure, words) => {
   noteInvitation(`?ref=${CODE}`);

@@ -1,5 +1,6 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { problem } from "@/testing/render";
 
@@ -44,7 +45,7 @@ test.each([
   expect(changes()).toEqual([]);
 });
 
-test("a refusal stands beside the field in the node's words, and what was typed stays", async () => {
+test("a rejection is explained beside the field, and what was typed stays", async () => {
   showOwned({
     answers: { [`PATCH ${OF_OWNED}/settings`]: problem(409, "refused", "above what is allowed") },
   });
@@ -52,7 +53,7 @@ test("a refusal stands beside the field in the node's words, and what was typed 
   const field = threshold.getByLabelText("Minimum payout (XEL)");
   fireEvent.change(field, { target: { value: "9999" } });
   fireEvent.click(threshold.getByRole("button", { name: "Save" }));
-  expect((await threshold.findByRole("alert")).textContent).toContain("above what is allowed");
+  expect((await threshold.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(field).toHaveProperty("value", "9999");
 });
 
@@ -113,7 +114,7 @@ test("a node too busy to take a change has not made it, and says so", async () =
   showOwned({ answers: { [`PATCH ${OF_OWNED}/settings`]: problem(503, "busy", "try later") } });
   const toggle = await screen.findByLabelText("Hide this address from public lists");
   fireEvent.click(toggle);
-  expect((await screen.findByRole("alert")).textContent).toContain("try later");
+  expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.busy);
   expect(toggle).toHaveProperty("checked", false);
 });
 

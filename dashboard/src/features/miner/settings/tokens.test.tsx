@@ -3,6 +3,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import type { NewToken, OwnToken } from "@/api/ownership";
 import { endSession } from "@/api/session";
 import { poolNow } from "@/lib/clock";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Asked, problem } from "@/testing/render";
 
@@ -129,7 +130,7 @@ test("a refused token says why, and what was typed stays", async () => {
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(409, "refused", "32 tokens at most") },
   });
   const tokens = await make({ "Token name": "garage" });
-  expect((await tokens.findByRole("alert")).textContent).toContain("32 tokens at most");
+  expect((await tokens.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(tokens.getByLabelText("Token name")).toHaveProperty("value", "garage");
 });
 
