@@ -7,8 +7,7 @@ export type ListedWorker = {
   name: string;
   private_name?: string | null;
   state: WorkerState;
-  state_detail: string;
-  hashrates: { ten_minutes: number; day: number };
+  hashrates: { ten_minutes: number; day: number; started_ms?: number | null };
   shares: number;
   rejects: Record<string, number>;
   last_share_at_ms: number | null;

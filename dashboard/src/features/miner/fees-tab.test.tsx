@@ -7,7 +7,6 @@ import { ANNOUNCED, CREDIT, FEE, OFF, ON, pageOf } from "@/testing/incentives";
 import { OF_OWNED, OWNED } from "@/testing/owner";
 import { type Answers, renderPage, serve } from "@/testing/render";
 import FeesTab from "./fees-tab";
-import { StatementTab } from "./statement-tab";
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -81,18 +80,4 @@ test("without incentives, earlier credits stay and nothing else is asked for", a
   const asked = show({}, OFF);
   await screen.findByText("0.00001001 × 12.5%");
   expect(asked.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
-});
-
-test("the statement has each line's fee, and leads from a credit to its computation", async () => {
-  const line = { index: 1, time_ms: 0, own_amounts: { balances: "12345" } };
-  serve({
-    [OF_OWNED]: pageOf(
-      { ...line, kind: "commissions_paid", day: 20_002 },
-      { ...line, kind: "work_paid", fee_atomic: "1001" },
-    ),
-  });
-  renderPage(<StatementTab address={OWNED} />);
-  await screen.findByText("Referral commission");
-  expect(screen.getByText("Oct 6, 2024").getAttribute("href")).toContain("tab=fees");
-  screen.getByText("0.00001001");
 });

@@ -1,13 +1,10 @@
-import { useQuery } from "@tanstack/react-query";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
-import { CircleAlert } from "lucide-react";
 import { lazy, Suspense, useEffect } from "react";
 import { isMissing } from "@/api/client";
 import { useCoins } from "@/api/coins";
-import { useHasIncentives } from "@/api/incentives";
-import { useInvitation } from "@/api/invitation";
 import { useLinks } from "@/api/links";
-import { minerQuery } from "@/api/queries";
+import { minerQuery, poolQuery, workersQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import { checkAddress } from "@/lib/address";
 import { prefixOf } from "@/lib/coin";
@@ -15,22 +12,24 @@ import { useForeignAddress } from "@/lib/foreign-address";
 import { miner } from "@/lib/messages";
 import { preloadable } from "@/lib/preload";
 import { rememberAddress } from "@/lib/recent";
-import { Empty, Failed, RowsSkeleton } from "@/ui/panel";
+import { Banner } from "@/ui/banner";
+import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { Tabs } from "@/ui/tabs";
 import { MinerCards } from "./cards";
 import { MinerChart } from "./chart";
+import { DailyEarnings } from "./daily-earnings";
 import { MinerHeader } from "./header";
-import { PayoutsTab } from "./payouts-tab";
-import { RewardsTab } from "./rewards-tab";
-import { StatementTab } from "./statement-tab";
 import { UnknownMiner } from "./unknown";
+import { WorkerAlerts } from "./worker-alerts";
 import { WorkersTab } from "./workers-tab";
 
-// Few visitors own the address they look at or have a referral code, and
-// not every pool gives fees back.
-const SettingsTab = lazy(preloadable(() => import("./settings/tab")));
-const FeesTab = lazy(preloadable(() => import("./fees-tab")));
-const Invited = lazy(preloadable(() => import("./invited")));
+/** Most visits need only the workers. */
+const TABS = {
+  workers: WorkersTab,
+  earnings: lazy(preloadable(() => import("./earnings-tab"))),
+  payouts: lazy(preloadable(() => import("./payouts-tab"))),
+  settings: lazy(preloadable(() => import("./settings/tab"))),
+};
 
 const route = getRouteApi("/miner/$address");
 
@@ -60,98 +59,73 @@ function InvalidMiner({ typed, problem }: { typed: string; problem: string }) {
 
 function ValidMiner({ address }: { address: string }) {
   const query = useQuery(minerQuery(address));
-  const isInvited = useInvitation() !== null;
+  const workers = useInfiniteQuery(workersQuery(address));
+  const pool = useQuery(poolQuery);
   useTopic(`miner:${address}`);
   useEffect(() => rememberAddress(address), [address]);
-  if (query.data === undefined && query.error) {
-    return (
-      <div className="flex flex-col gap-5">
-        <MinerHeader address={address} />
-        {isMissing(query.error) ? (
-          <UnknownMiner address={address} />
-        ) : (
-          <div className="panel">
-            <Failed error={query.error} onRetry={query.refetch} />
-          </div>
-        )}
-      </div>
-    );
-  }
+  const stopped = (workers.data?.pages ?? [])
+    .flatMap(({ items }) => items)
+    .filter(({ state }) => state === "offline" || state === "banned");
+  const isListComplete = workers.data !== undefined && !workers.hasNextPage;
+  // The alerts and the cards appear together, so that neither moves the other.
+  const isReady = workers.isFetched && (pool.isFetched || pool.data !== undefined);
   return (
-    <div className="flex flex-col gap-5 max-sm:gap-4">
+    <div className="flex flex-col gap-4 max-sm:gap-3">
       <MinerHeader address={address} isKnown={query.data !== undefined} />
-      {query.data?.on_hold && (
-        <p className="flex items-center gap-2 rounded-lg border border-warn/40 bg-warn-soft px-4 py-3 text-warn">
-          <CircleAlert size={17} aria-hidden className="shrink-0" /> {miner.onHold}
-        </p>
+      {query.data === undefined && isMissing(query.error) ? (
+        <UnknownMiner address={address} />
+      ) : (
+        <Loaded
+          query={{ ...query, data: isReady ? query.data : undefined }}
+          skeleton={<span className="skeleton h-dvh w-full rounded-[10px]" />}
+        >
+          {(data) => (
+            <>
+              <WorkerAlerts
+                address={address}
+                stopped={stopped}
+                unlisted={isListComplete ? 0 : Math.max(0, data.workers.offline - stopped.length)}
+              />
+              {data.on_hold && <Banner tone="warn">{miner.onHold}</Banner>}
+              <MinerCards miner={data} pool={pool.data} />
+              <Details address={address} />
+            </>
+          )}
+        </Loaded>
       )}
-      <Suspense>{isInvited && <Invited address={address} />}</Suspense>
-      <MinerCards address={address} data={query.data} />
-      <MinerChart address={address} />
-      <div id="tabs" className="scroll-mt-20">
-        <MinerTabs address={address} />
-      </div>
     </div>
   );
 }
 
-function MinerTabs({ address }: { address: string }) {
-  const { tab = "workers", ...rest } = route.useSearch();
+function Details({ address }: { address: string }) {
+  const { tab = "workers", range } = route.useSearch();
   const navigate = route.useNavigate();
-  // Without incentives, the statement still leads to what was credited earlier.
-  const hasFees = useHasIncentives() || tab === "fees";
+  const tabs = (Object.keys(TABS) as (keyof typeof TABS)[]).map((value) => {
+    const Tab = TABS[value];
+    const content = () => (
+      <Suspense fallback={<RowsSkeleton />}>
+        <Tab address={address} />
+      </Suspense>
+    );
+    return { value, name: miner.tabs[value], content };
+  });
+  const open = (next: typeof tab) =>
+    navigate({
+      search: { range, tab: next === "workers" ? undefined : next },
+      replace: true,
+      resetScroll: false,
+    });
   return (
-    <Tabs
-      label={miner.tabList}
-      value={tab}
-      onChange={(next) =>
-        navigate({
-          search: next === "workers" ? rest : { ...rest, tab: next },
-          replace: true,
-          resetScroll: false,
-        })
-      }
-      tabs={[
-        {
-          value: "workers",
-          name: miner.tabs.workers,
-          content: () => <WorkersTab address={address} />,
-        },
-        {
-          value: "rewards",
-          name: miner.tabs.rewards,
-          content: () => <RewardsTab address={address} />,
-        },
-        {
-          value: "payouts",
-          name: miner.tabs.payouts,
-          content: () => <PayoutsTab address={address} />,
-        },
-        {
-          value: "statement",
-          name: miner.tabs.statement,
-          content: () => <StatementTab address={address} />,
-        },
-        {
-          value: "fees",
-          name: miner.tabs.fees,
-          isHidden: !hasFees,
-          content: () => (
-            <Suspense fallback={<RowsSkeleton rows={5} />}>
-              <FeesTab address={address} />
-            </Suspense>
-          ),
-        },
-        {
-          value: "settings",
-          name: miner.tabs.settings,
-          content: () => (
-            <Suspense fallback={<RowsSkeleton rows={5} />}>
-              <SettingsTab address={address} />
-            </Suspense>
-          ),
-        },
-      ]}
-    />
+    <>
+      <div id="tabs" className="scroll-mt-20">
+        <Tabs label={miner.tabList} value={tab} onChange={open} tabs={tabs} />
+      </div>
+      {tab === "workers" && (
+        <div className="grid gap-4 max-sm:gap-3 lg:grid-cols-[7fr_3fr]">
+          <MinerChart address={address} />
+          <DailyEarnings address={address} />
+        </div>
+      )}
+    </>
   );
 }

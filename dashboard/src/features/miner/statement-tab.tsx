@@ -2,75 +2,70 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { statementQuery } from "@/api/queries";
 import type { StatementLine } from "@/api/types";
-import { formatAmount, parseAtomic } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
-import { coin } from "@/lib/coin";
 import { miner } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
+import { PROVIDERS } from "@/lib/sale";
 import { formatDay } from "@/lib/time";
+import { State, type Tone } from "@/ui/badge";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
-import { CsvLink } from "@/ui/pool/csv-link";
-import { TableHead } from "@/ui/table-head";
+import { BlockLink } from "@/ui/pool/block-link";
+import { type ColumnOf, Rows } from "@/ui/rows";
 import { When } from "@/ui/when";
+import { CsvLinks } from "./csv-links";
+import { type StatementRow, statementRows } from "./statement";
 
-/** What was booked to a miner, entry by entry. */
+const words = miner.statement;
+
+const STATUSES: Partial<Record<StatementLine["kind"], [Tone, keyof typeof words.statuses]>> = {
+  payout_reserved: ["busy", "sending"],
+  payout_confirmed: ["good", "paid"],
+  payout_reconciled: ["good", "paid"],
+  payout_released: ["off", "cancelled"],
+  payout_abandoned: ["off", "cancelled"],
+  sale_reserved: ["busy", "sending"],
+  sale_paid: ["good", "paid"],
+  sale_returned: ["off", "returned"],
+};
+
+const FEE: ColumnOf<StatementRow> = {
+  name: words.columns.fee,
+  isNumber: true,
+  isDetail: true,
+  cell: ({ line }) => line.fee_atomic && <Amount atomic={line.fee_atomic} />,
+};
+
+/** Every change of a miner's balance, with the balance after it. */
 export function StatementTab({ address }: { address: string }) {
   const query = useInfiniteQuery(statementQuery(address));
-  const { columns } = miner.statement;
   const thisYear = new Date(poolNow()).getUTCFullYear();
+  const years = [thisYear, thisYear - 1].map(
+    (year) => [`yearly.csv?year=${year}`, miner.csv.yearly(year)] as const,
+  );
   return (
-    <Loaded query={query} skeleton={<RowsSkeleton rows={4} />}>
+    <Loaded query={query} skeleton={<RowsSkeleton rows={4} cells={1} />}>
       {({ pages }) => {
-        const items = pages.flatMap((page) => page.items);
-        if (items.length === 0) {
-          return <Empty title={miner.statement.empty}>{miner.statement.emptyText}</Empty>;
+        const lines = pages.flatMap((page) => page.items);
+        const [newest] = pages;
+        if (!newest || lines.length === 0) {
+          return <Empty title={words.empty}>{words.emptyText}</Empty>;
         }
-        const hasFees = items.some((line) => line.fee_atomic);
+        const hasFees = lines.some((line) => line.fee_atomic);
         return (
           <>
-            <table className="table">
-              <TableHead
-                columns={[
-                  { name: miner.statement.entry },
-                  { name: columns.block },
-                  ...(hasFees ? [{ name: columns.fee, isNumber: true }] : []),
-                  { name: columns.amount, isNumber: true },
-                  { name: columns.found, isNumber: true },
-                ]}
-              />
-              <tbody>
-                {items.map((line) => (
-                  <tr key={`${line.index} ${line.kind}`}>
-                    <td data-label={miner.statement.entry} data-headline>
-                      {miner.statement.what[line.kind] ?? line.kind}
-                    </td>
-                    <td data-label={columns.block}>{subjectOf(line, address)}</td>
-                    {hasFees && (
-                      <td data-label={columns.fee} data-align="right">
-                        {line.fee_atomic && <Amount atomic={line.fee_atomic} />}
-                      </td>
-                    )}
-                    <td data-label={columns.amount} data-align="right">
-                      <Change line={line} />
-                    </td>
-                    <td data-label={columns.found} data-align="right">
-                      <When at_ms={line.time_ms} />
-                    </td>
-                  </tr>
-                ))}
-              </tbody>
-            </table>
+            <p className="px-5 pb-1 text-sm text-muted max-sm:px-4">{words.note}</p>
+            <Rows
+              isBrief
+              items={statementRows(lines, BigInt(newest.balance_atomic))}
+              columns={columnsOf(address, hasFees)}
+            />
             <LoadMore query={query} />
-            <CsvLink path={`/api/v1/miners/${address}/statement.csv`}>
-              {miner.csv.statement}
-            </CsvLink>
-            {[thisYear, thisYear - 1].map((year) => (
-              <CsvLink key={year} path={`/api/v1/miners/${address}/yearly.csv?year=${year}`}>
-                {miner.csv.yearly(year)}
-              </CsvLink>
-            ))}
+            <CsvLinks
+              address={address}
+              files={[["statement.csv", miner.csv.statement], ...years]}
+            />
           </>
         );
       }}
@@ -78,35 +73,60 @@ export function StatementTab({ address }: { address: string }) {
   );
 }
 
-function subjectOf(line: StatementLine, address: string) {
-  if (line.block_number) return miner.statement.blockNumber(formatCount(line.block_number));
-  if (line.payout_id) return miner.statement.payoutNumber(formatCount(line.payout_id));
-  if (!line.day) return "–";
+function columnsOf(address: string, hasFees: boolean): ColumnOf<StatementRow>[] {
+  const { entry, time, amount, balance } = words.columns;
+  return [
+    { name: entry, cell: ({ line }) => <Entry line={line} address={address} /> },
+    { name: time, cell: ({ line }) => <When at_ms={line.time_ms} /> },
+    ...(hasFees ? [FEE] : []),
+    {
+      name: amount,
+      isNumber: true,
+      cell: ({ change }) => (
+        <span className={change > 0n ? "font-medium whitespace-nowrap text-good" : "font-medium"}>
+          {change > 0n && "+"}
+          <Amount atomic={change} />
+        </span>
+      ),
+    },
+    {
+      name: balance,
+      isNumber: true,
+      cell: (row) => (
+        <span className="max-sm:text-muted">
+          <Amount atomic={row.balance} />
+        </span>
+      ),
+    },
+  ];
+}
+
+function Entry({ line, address }: { line: StatementLine; address: string }) {
+  const status = STATUSES[line.kind];
   return (
-    <Link
-      to="/miner/$address"
-      params={{ address }}
-      search={{ tab: "fees" }}
-      resetScroll={false}
-      className="link"
-    >
-      {formatDay(line.day)}
-    </Link>
+    <span className="flex flex-wrap items-center gap-x-2 text-left">
+      <span>{nameOf(line)}</span>{" "}
+      {line.block_hash && line.block_height !== null && (
+        <BlockLink hash={line.block_hash} height={line.block_height} miner={address} />
+      )}
+      {line.day !== null && (
+        <Link
+          to="/miner/$address"
+          params={{ address }}
+          search={{ tab: "earnings", view: "fees" }}
+          resetScroll={false}
+          className="link"
+        >
+          {formatDay(line.day)}
+        </Link>
+      )}
+      {status && <State tone={status[0]}>{words.statuses[status[1]]}</State>}
+    </span>
   );
 }
 
-/** The change of the miner's balance, else of whatever account of the miner changed most. */
-function Change({ line }: { line: StatementLine }) {
-  const amounts = Object.values(line.own_amounts).map((amount) => parseAtomic(amount) ?? 0n);
-  const size = (amount: bigint) => (amount < 0n ? -amount : amount);
-  const change =
-    parseAtomic(line.own_amounts.balances) ??
-    amounts.reduce((most, amount) => (size(amount) > size(most) ? amount : most), 0n);
-  return (
-    <span className={change < 0n ? "text-muted" : undefined}>
-      {change > 0n && "+"}
-      {formatAmount(change, { digits: coin.decimals })}{" "}
-      <span className="text-muted">{coin.symbol}</span>
-    </span>
-  );
+function nameOf({ kind, payout_id, sale_id, provider }: StatementLine): string {
+  if (provider && sale_id) return words.sale(PROVIDERS[provider], formatCount(sale_id));
+  if (payout_id) return words.payout(formatCount(payout_id));
+  return words.kinds[kind] ?? words.otherKind;
 }

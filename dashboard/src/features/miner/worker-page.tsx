@@ -5,22 +5,22 @@ import { isMissing } from "@/api/client";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
-import { poolNow } from "@/lib/clock";
 import { miner, worker as words } from "@/lib/messages";
+import { workerStates } from "@/lib/messages/workers";
 import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
 import { RANGE_SERIES, type Range } from "@/lib/range";
-import { rateOnce } from "@/lib/series";
-import { SPAN } from "@/lib/time";
+import { formatMoment } from "@/lib/time";
 import { refusedOf } from "@/lib/worker";
+import { Banner } from "@/ui/banner";
 import { RangeButtons } from "@/ui/chart/range";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
+import { AverageRate } from "@/ui/pool/average-rate";
 import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-chart";
 import { WorkerState } from "@/ui/pool/worker-state";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
 import { RefusedPanel } from "./refused-panel";
-import { SessionsPanel } from "./sessions-panel";
 
 const route = getRouteApi("/miner/$address/$worker");
 
@@ -38,12 +38,10 @@ export default function WorkerPage() {
       >
         <ArrowLeft size={15} aria-hidden /> {words.back}
       </Link>
-      <PageTitle
-        title={words.title(name)}
-        aside={query.data?.label}
-        intro={query.data?.state_detail ?? "\u00a0"}
-      >
-        {query.data && <WorkerState state={query.data.state} />}
+      <PageTitle title={words.title(name)} aside={query.data?.label}>
+        {query.data && (
+          <WorkerState state={query.data.state} lastShare_ms={query.data.last_share_at_ms} />
+        )}
       </PageTitle>
       {isGone ? (
         <div className="panel">
@@ -70,7 +68,8 @@ function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
     navigate({ search: next === "day" ? {} : { range: next }, replace: true, resetScroll: false });
   return (
     <>
-      <Numbers address={address} worker={worker} />
+      <Problem worker={worker} />
+      <Numbers worker={worker} />
       <Panel title={words.chart} actions={<RangeButtons value={range} onChange={setRange} />}>
         <RateChartSpace>
           <Loaded query={series} skeleton={<RateChartSkeleton />}>
@@ -86,25 +85,31 @@ function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
           </Loaded>
         </RateChartSpace>
       </Panel>
-      <SessionsPanel worker={worker} />
       <RefusedPanel worker={worker} />
     </>
   );
 }
 
-function Numbers({ address, worker }: { address: string; worker: WorkerDetail }) {
+function Problem({ worker: { state, ban } }: { worker: WorkerDetail }) {
+  if (state === "ok") return null;
+  return (
+    <Banner tone={state === "low" ? "warn" : "bad"}>
+      {ban ? words.banned(formatMoment(ban.until_ms), ban.reason) : workerStates.details[state]}
+    </Banner>
+  );
+}
+
+function Numbers({ worker }: { worker: WorkerDetail }) {
   const { stats } = words;
-  const day = useQuery(minerSeriesQuery(address, worker.name, "ten_minutes", SPAN.DAY));
   // The ledger has only adjusted difficulties; a connection to this node also has a fixed one.
   const difficulty = worker.difficulty ?? worker.sessions[0]?.difficulty ?? null;
   const refused = refusedOf(worker.shares, worker.rejects);
   const rate = hashrate(worker.hashrates.ten_minutes);
-  const dayRate = rateOnce(worker.hashrates.day, day.data, SPAN.DAY, poolNow());
   return (
     <StatSheet
       stats={[
         { label: stats.rate, value: rate.value, unit: rate.unit },
-        { label: stats.day, value: dayRate?.value, unit: dayRate?.unit },
+        { label: stats.day, value: <AverageRate hashrates={worker.hashrates} period="day" /> },
         {
           label: stats.difficulty,
           hint: stats.difficultyHint,

@@ -1,6 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { renderPage, serve } from "@/testing/render";
+import { column } from "@/testing/table";
 import { WorkersTab } from "./workers-tab";
 
 const ADDRESS = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
@@ -11,7 +12,6 @@ const worker = (name: string, more: object) => ({
   difficulty: "300",
   hashrates: { ten_minutes: 100, day: 100 },
   state: "ok",
-  state_detail: "fine",
   last_share_at_ms: null,
   ...more,
 });
@@ -35,6 +35,20 @@ test("a difficulty that the pool does not adjust is not shown as a dash", async 
   const { container } = renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("rig1");
   expect(container.querySelector("[data-label=Difficulty]")?.textContent).toBe("Fixed or initial");
+});
+
+test("a new rig has no daily average yet, and a slow one says how long it has had no share", async () => {
+  const ago = (minutes: number) => Date.now() - minutes * 60_000;
+  const items = [
+    worker("new", { hashrates: { ten_minutes: 4, day: 0, started_ms: ago(35) } }),
+    worker("slow", { last_share_at_ms: ago(11) }),
+    worker("stopped", { last_share_at_ms: ago(11), state: "offline" }),
+  ];
+  serve({ "/api/v1/miners/": { items, next_after: null } });
+  renderPage(<WorkersTab address={ADDRESS} />);
+  await screen.findByText("slow");
+  expect(column("24 hours")).toEqual(["warming up", "100 H/s", "100 H/s"]);
+  expect(column("Status")).toEqual(["Online", "No shares for 11 min", "Offline"]);
 });
 
 const names = () => [...document.querySelectorAll("tbody a")].map((link) => link.textContent);

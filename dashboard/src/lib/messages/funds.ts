@@ -1,8 +1,10 @@
 // Apart from the miner page's messages, which accounts do not need.
 
 export const funds = {
-  balance: "Balance",
-  immature: "Immature",
-  paid: "Paid",
+  unpaid: "Unpaid",
+  confirming: "Confirming",
+  ready: "Ready",
+  sending: "Sending",
+  paid: "Total paid",
   inFlight: (amount: string) => `${amount} pending`,
 } as const;

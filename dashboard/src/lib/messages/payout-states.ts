@@ -10,5 +10,22 @@ export const payoutStates = {
     released: "Cancelled",
     abandoned: "Abandoned",
   }),
+  sales: {
+    reserved: "Queued",
+    sending: "Sending",
+    sent: "Sent",
+    unknown: "Under review",
+    paid: "Paid",
+    returned: "Returned to balance",
+    reversed: "Reversed",
+  },
   approval: "Awaiting approval",
+} as const;
+
+export const payoutHistory = {
+  method: "Method",
+  wallet: "Wallet",
+  time: "Time",
+  amount: "Amount",
+  status: "Status",
 } as const;

@@ -14,3 +14,15 @@ export const workerList = {
   partial: (count: string) => `Only the first ${count} workers are sorted.`,
   loadRest: "Load more workers",
 } as const;
+
+export const workerStates = {
+  names: { ok: "Online", low: "Low hashrate", offline: "Offline", banned: "Banned" },
+  details: {
+    ok: "The worker is submitting shares normally.",
+    low: "The hashrate is far below this worker’s 24-hour average.",
+    offline: "No recent shares. Check that the rig is running and can reach the pool.",
+    banned: "The pool is temporarily rejecting this worker’s shares.",
+  },
+  quiet: (duration: string) => `No shares for ${duration}`,
+  warmingUp: "warming up",
+} as const;

@@ -1,7 +1,7 @@
 // A miner's funds, defined once for the miner page and for accounts.
 
 import type { Miner } from "@/api/types";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { funds as words } from "@/lib/messages/funds";
 import type { StatValue } from "../stat";
@@ -20,19 +20,23 @@ function amountOf(funds: Funds, field: Field): bigint {
 
 /** The funds of one or more addresses. `pending` is what open payouts hold, or empty if nothing. */
 export function fundsOf(miners: readonly Funds[] | undefined) {
-  const sum = (field: Field) => miners?.reduce((all, one) => all + amountOf(one, field), 0n);
-  const stat = (label: string, field: Field, note = ""): StatValue => ({
+  const sum = (field: Field) => (miners ?? []).reduce((all, one) => all + amountOf(one, field), 0n);
+  const confirming = sum("immature_atomic");
+  const ready = sum("balance_atomic");
+  const sending = sum("in_flight_atomic");
+  const paid = sum("paid_atomic");
+  const stat = (label: string, atomic: bigint, note = ""): StatValue => ({
     label,
-    value: miners && formatAmount(sum(field), { digits: 4 }),
+    value: miners && formatShortAmount(atomic),
     unit: coin.symbol,
     note,
   });
-  const inFlight = sum("in_flight_atomic");
-  const pending = inFlight ? words.inFlight(formatAmount(inFlight, { digits: 4 })) : "";
+  const pending = sending ? words.inFlight(formatShortAmount(sending)) : "";
   return {
-    balance: stat(words.balance, "balance_atomic"),
-    immature: stat(words.immature, "immature_atomic"),
-    paid: stat(words.paid, "paid_atomic", pending),
+    atomic: { confirming, ready, sending, unpaid: confirming + ready + sending, paid },
+    balance: stat(words.ready, ready),
+    immature: stat(words.confirming, confirming),
+    paid: stat(words.paid, paid, pending),
     pending,
   };
 }

@@ -1,5 +1,7 @@
+import type { MinerSale } from "@/api/miner";
 import type { Payout } from "@/api/types";
 import { payoutStates as words } from "@/lib/messages/payout-states";
+import { SALE_TONES } from "@/lib/sale";
 import { State, type Tone } from "../badge";
 
 const TONES: Record<string, Tone> = {
@@ -19,4 +21,8 @@ export function PayoutState({ payout }: { payout: Payout }) {
       </State>
     </span>
   );
+}
+
+export function SaleState({ status }: { status: MinerSale["status"] }) {
+  return <State tone={SALE_TONES[status]}>{words.sales[status]}</State>;
 }

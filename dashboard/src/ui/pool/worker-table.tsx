@@ -9,6 +9,7 @@ import { refusedOf } from "@/lib/worker";
 import type { ListedWorker, SortKey } from "@/lib/worker-order";
 import { cx } from "../cx";
 import { When } from "../when";
+import { AverageRate } from "./average-rate";
 import { MoreWorkers, PartialOrderNote, type WorkerList } from "./worker-list";
 import { WorkerState } from "./worker-state";
 
@@ -17,8 +18,8 @@ const CELL = "max-sm:block max-sm:border-0 max-sm:p-0 max-sm:before:content-none
 const FIGURE = "text-right max-sm:text-[0.8rem] sm:whitespace-nowrap";
 const DETAIL = "text-right max-lg:hidden";
 const LAYOUT: Record<SortKey, string> = {
-  name: "max-sm:w-[63%] max-sm:text-left",
-  state: "max-sm:w-[37%] max-sm:text-right",
+  name: "max-sm:w-[52%] max-sm:text-left",
+  state: "max-sm:w-[48%] max-sm:text-right",
   rate: cx(FIGURE, "max-sm:w-[26%] max-sm:text-left"),
   day: cx(FIGURE, "max-sm:w-[26%] max-sm:text-left"),
   rejected: cx(FIGURE, "max-sm:w-[22%] max-sm:text-left"),
@@ -40,9 +41,9 @@ export function WorkerTable<T extends ListedWorker>({
 }) {
   const cellsOf = (worker: T): Record<SortKey, ReactNode> => ({
     name: nameCell(worker),
-    state: <WorkerState state={worker.state} detail={worker.state_detail} />,
+    state: <WorkerState state={worker.state} lastShare_ms={worker.last_share_at_ms} />,
     rate: formatHashrate(worker.hashrates.ten_minutes),
-    day: formatHashrate(worker.hashrates.day),
+    day: <AverageRate hashrates={worker.hashrates} period="day" />,
     rejected: formatPercent(refusedOf(worker.shares, worker.rejects).part),
     last: <When at_ms={worker.last_share_at_ms} />,
   });

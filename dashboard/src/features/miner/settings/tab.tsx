@@ -8,6 +8,7 @@ import { preloadable } from "@/lib/preload";
 import { Loaded } from "@/ui/panel";
 import { DestinationSection } from "./destination";
 import { HiddenSection } from "./hidden";
+import { Invited } from "./invited";
 import { LabelsSection } from "./labels";
 import { OwningAccountSection } from "./owning-account";
 import { PaymentProofSection } from "./payment-proof";
@@ -39,7 +40,12 @@ export default function SettingsTab({ address }: { address: string }) {
     const timer = setTimeout(() => endSession(address, "expired"), left_ms);
     return () => clearTimeout(timer);
   }, [session, isLoggedIn, address, queryClient]);
-  const proof = <Proof address={address} ending={typeof state === "string" ? state : null} />;
+  const proof = (
+    <>
+      <Invited />
+      <Proof address={address} ending={typeof state === "string" ? state : null} />
+    </>
+  );
   const settings = <Settings address={address} onMade={setMade} />;
   return (
     <div ref={useFocusKept(session !== null)} tabIndex={-1} className="outline-none">

@@ -2,8 +2,10 @@ import type { Translation } from "../../translation";
 import type * as english from "../funds";
 
 export const funds = {
-  balance: "Баланс",
-  immature: "Созревает",
+  unpaid: "К выплате",
+  confirming: "Созревает",
+  ready: "Готово",
+  sending: "В пути",
   paid: "Выплачено",
   inFlight: (amount) => `${amount} в пути`,
 } satisfies Translation<typeof english.funds>;

@@ -9,5 +9,22 @@ export const payoutStates = {
     released: "Отменена",
     abandoned: "Прекращена",
   },
+  sales: {
+    reserved: "В очереди",
+    sending: "Отправляется",
+    sent: "Отправлена",
+    unknown: "На проверке",
+    paid: "Оплачена",
+    returned: "Возвращена на баланс",
+    reversed: "Отозвана",
+  },
   approval: "Ждёт одобрения",
 } satisfies Translation<typeof english.payoutStates>;
+
+export const payoutHistory = {
+  method: "Способ",
+  wallet: "Кошелёк",
+  time: "Время",
+  amount: "Сумма",
+  status: "Статус",
+} satisfies Translation<typeof english.payoutHistory>;

@@ -2,8 +2,10 @@ import type { Translation } from "../../translation";
 import type * as english from "../funds";
 
 export const funds = {
-  balance: "余额",
-  immature: "待成熟",
-  paid: "已支付",
+  unpaid: "未支付",
+  confirming: "确认中",
+  ready: "可支付",
+  sending: "发送中",
+  paid: "累计已支付",
   inFlight: (amount) => `${amount} 支付中`,
 } satisfies Translation<typeof english.funds>;

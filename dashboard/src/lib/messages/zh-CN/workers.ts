@@ -15,3 +15,15 @@ export const workerList = {
   partial: (count) => `仅对前 ${count} 台矿机排序。`,
   loadRest: "加载更多矿机",
 } satisfies Translation<typeof english.workerList>;
+
+export const workerStates = {
+  names: { ok: "在线", low: "算力偏低", offline: "离线", banned: "已封禁" },
+  details: {
+    ok: "矿机正在正常提交份额。",
+    low: "算力远低于此矿机的 24 小时平均值。",
+    offline: "近期没有份额。请检查矿机是否在运行，以及能否连接矿池。",
+    banned: "矿池暂时拒绝此矿机的份额。",
+  },
+  quiet: (duration) => `${duration}无份额`,
+  warmingUp: "统计中",
+} satisfies Translation<typeof english.workerStates>;

@@ -1,0 +1,30 @@
+import { useQuery } from "@tanstack/react-query";
+import { minerEarningsQuery } from "@/api/miner";
+import { miner } from "@/lib/messages";
+import { SPAN } from "@/lib/time";
+import { DailyBars } from "@/ui/chart/daily-bars";
+import { Loaded, Panel } from "@/ui/panel";
+
+const words = miner.daily;
+
+export function DailyEarnings({ address }: { address: string }) {
+  const query = useQuery(minerEarningsQuery(address));
+  return (
+    <Panel title={words.title} note={words.note}>
+      <div className="h-full lg:*:h-full">
+        <Loaded query={query} skeleton={<span className="skeleton h-48 w-full" />}>
+          {({ items }) => (
+            <DailyBars
+              days={items.toReversed().map(({ start_ms, earned_atomic }) => ({
+                day: start_ms / SPAN.DAY,
+                amount: BigInt(earned_atomic),
+              }))}
+              label={words.title}
+              empty={words.empty}
+            />
+          )}
+        </Loaded>
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,93 @@
+import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
+import { fireEvent, render, screen, waitFor } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import { noteInvitation } from "@/api/invitation";
+import { poolNow } from "@/lib/clock";
+import { SPAN } from "@/lib/time";
+import { routeTree } from "@/routes";
+import { CODE } from "@/testing/incentives";
+import { RECORDED, recorded, recordedResponses } from "@/testing/recorded";
+import { type Answers, serve } from "@/testing/render";
+
+// jsdom has no canvas.
+vi.mock("@/ui/chart/plot", () => ({ default: () => null }));
+
+afterEach(() => vi.unstubAllGlobals());
+
+const PATH = `/api/v1/miners/${RECORDED.address}`;
+const MINER = recorded("/api/v1/miners/{address}");
+const WORKERS = recorded("/api/v1/miners/{address}/workers");
+
+function open(answers: Answers = {}, suffix = "") {
+  serve({
+    ...recordedResponses(),
+    [`${PATH}/series`]: 404,
+    [`${PATH}/incentives`]: 404,
+    ...answers,
+  });
+  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const history = createMemoryHistory({ initialEntries: [`/miner/${RECORDED.address}${suffix}`] });
+  const router = createRouter({ routeTree, context: { queryClient }, history });
+  render(
+    <QueryClientProvider client={queryClient}>
+      <RouterProvider router={router as never} />
+    </QueryClientProvider>,
+  );
+}
+
+const card = (name: string) => screen.findByLabelText(name, { selector: "section" });
+const online = WORKERS.items.filter(({ state }) => state === "ok");
+
+test("the page names the workers that are offline or banned", async () => {
+  const last_share_at_ms = poolNow() - 3 * SPAN.HOUR;
+  const items = WORKERS.items.map((one) => ({ ...one, last_share_at_ms }));
+  open({ [`${PATH}/workers`]: { ...WORKERS, items } });
+  const shed = await screen.findByText("shed has been offline for 3 h.");
+  expect(shed.getAttribute("href")).toMatch(/\/shed$/);
+  screen.getByText(/^laptop is banned until /);
+  expect(screen.queryByText(/^rig-\d (has|is)|not mining/)).toBeNull();
+});
+
+test.each([
+  ["counted beyond the loaded page", "rig-2", ["Workers not mining: 2."]],
+  ["not reported once they are back", null, []],
+])("stopped workers are %s", async (_, next_after, expected) => {
+  open({ [`${PATH}/workers`]: { ...WORKERS, items: online, next_after } });
+  await card("Unpaid");
+  expect(screen.queryAllByText(/not mining/).map((one) => one.textContent)).toEqual(expected);
+});
+
+test("the cards show all unpaid funds, the next payout and a day's earnings", async () => {
+  const funds = {
+    immature_atomic: "100000000",
+    balance_atomic: "200000000",
+    in_flight_atomic: "300000000",
+    selling_atomic: "400000000",
+  };
+  const earnings = { last_day_atomic: "123456789", items: [] };
+  open({
+    [PATH]: { ...MINER, ...funds, sale_minimum_atomic: "1" },
+    [`${PATH}/earnings`]: earnings,
+  });
+  const unpaid = await card("Unpaid");
+  await screen.findByText("Next payout is due");
+  expect(unpaid.querySelector(".figure")?.textContent).toBe("10.00");
+  expect(unpaid.textContent).toContain("Confirming1.00Ready2.00Sending7.00");
+  const earned = await card("Earned in 24 h");
+  await waitFor(() => expect(earned.querySelector(".figure")?.textContent).toBe("1.234"));
+});
+
+test("a referral code is offered only where an owner can apply it", async () => {
+  noteInvitation(`?ref=${CODE}`);
+  open({ "/api/v1/referral-codes/": { is_valid: true, applies_at_login: true } });
+  await card("Unpaid");
+  expect(screen.queryByText(CODE)).toBeNull();
+  fireEvent.mouseDown(screen.getByText("Settings", { selector: "[role=tab]" }));
+  await screen.findByText(CODE);
+});
+
+test("a banned worker's page gives the end and the reason", async () => {
+  open({}, `/${RECORDED.worker}`);
+  await screen.findByText(/^This worker is banned until .*\d.*\. Reason: Suspected botnet$/);
+});

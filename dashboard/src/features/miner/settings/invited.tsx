@@ -1,0 +1,17 @@
+import { forgetInvitation } from "@/api/invitation";
+import { useReferral } from "@/api/referral";
+import { referral as words } from "@/lib/messages/incentives";
+import { InvitationNote } from "@/ui/incentives/invitation";
+
+/** Tells a visitor who came by a referral link that the code needs a proof of ownership. */
+export function Invited() {
+  const { referral } = useReferral();
+  if (!referral) return null;
+  return (
+    <div className="px-5 pt-5 max-sm:px-4">
+      <InvitationNote code={referral.code} onDecline={forgetInvitation}>
+        {referral.appliesAtLogin && words.maybeApplied} {words.proveFirst}
+      </InvitationNote>
+    </div>
+  );
+}
