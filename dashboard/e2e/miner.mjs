@@ -1,0 +1,70 @@
+// The miner page's first screen with a worker that has stopped, and the page of a banned worker.
+import assert from "node:assert/strict";
+import { before, test } from "node:test";
+import { measures, settled } from "./browser.mjs";
+import { look } from "./look.mjs";
+import { SHIFT_MAX } from "./pages.mjs";
+import { visit } from "./person.mjs";
+import { json, startMiner, until } from "./pool.mjs";
+
+const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const WORKER = "cellar";
+/** Longer than the pool waits for the slowest worker. */
+const SILENCE_MS = 30 * 60_000;
+const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
+
+export function minerTests(world) {
+  before(() => stopWorker(world));
+  for (const [view, size] of Object.entries(SCREENS)) {
+    const firstScreen = (page) => checkFirstScreen(page, world, size);
+    test(`an offline worker and the unpaid balance need no scrolling on a ${view}`, () =>
+      visit(world, firstScreen, { view }));
+  }
+  test("a banned worker's page gives the reason and the end", () => visit(world, followBan));
+}
+
+async function stopWorker({ pool }) {
+  const api = (path) => json(`${pool.api(1)}/api/v1/miners/${ALICE}${path}`);
+  const worker = () => api(`/workers/${WORKER}`);
+  const stop = startMiner(pool.stratum(1), ALICE, WORKER);
+  await until("a share", async () => (await worker())?.shares > 0).finally(stop);
+  await until("the disconnection", async () => (await worker())?.sessions.length === 0);
+  await pool.advanceClock(SILENCE_MS);
+  await until("an offline worker beside two that are online", async () => {
+    return (await worker())?.state === "offline" && (await api(""))?.workers.active >= 2;
+  });
+}
+
+/** Runs in the page. A fixed bar can cover an element that is inside the viewport. */
+function isInView(element) {
+  const { top, bottom, left, right } = element.getBoundingClientRect();
+  const isOnTop = (y) => element.contains(document.elementFromPoint(left + 2, y));
+  return scrollY === 0 && right <= innerWidth && isOnTop(top + 2) && isOnTop(bottom - 2);
+}
+
+async function checkFirstScreen(page, world, size) {
+  await page.setViewportSize(size);
+  await page.goto(`${world.balancer.url}/miner/${ALICE}`);
+  await settled(page);
+  const unpaid = page.getByRole("region", { name: "Unpaid", exact: true });
+  const wanted = {
+    "the offline worker": page.getByRole("link", { name: `${WORKER} has been offline for` }),
+    "the unpaid balance": unpaid.locator(".figure", { hasText: /^[\d,]+\.\d+$/ }),
+    "the next payout": unpaid.getByText(/^Next payout|^Payouts are|short of a payout$/),
+  };
+  for (const [name, element] of Object.entries(wanted)) {
+    assert.ok(await element.evaluate(isInView), `${name} is not on the first screen`);
+  }
+  const { shift, moved } = await measures(page);
+  assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
+  await look(page, "miner_offline");
+}
+
+async function followBan(page, world) {
+  const { pool } = world;
+  await pool.run(["ban", "add", pool.config(1), ALICE, WORKER, "--reason=Suspected botnet"]);
+  await page.goto(`${pool.api(1)}/miner/${ALICE}`);
+  await page.getByRole("link", { name: `${WORKER} is banned until` }).click();
+  await page.getByText(/^This worker is banned until .*\d\. Reason: Suspected botnet$/).waitFor();
+  await look(page, "worker_banned");
+}
