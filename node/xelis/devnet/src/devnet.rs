@@ -59,6 +59,8 @@ pub(crate) struct Network {
     pub(crate) auto_mining: watch::Sender<Option<AutoMining>>,
     pub(crate) foreign_miner: [u8; 32],
     starts: u64,
+    /// A background save that outlives its aborted task must not replace a newer state.
+    saving: Mutex<()>,
 }
 
 /// How foreign blocks come by themselves.
@@ -119,6 +121,7 @@ impl Devnet {
             wallets,
             faults,
             starts,
+            saving: Mutex::default(),
         });
         let control = Control::new(Arc::clone(&network));
         let address = SocketAddr::new(
@@ -233,6 +236,7 @@ impl Drop for Devnet {
 
 impl Network {
     fn save(&self, path: &std::path::Path) -> Result<(), StateFileError> {
+        let _saving = self.saving.lock();
         let saved = self.shared.with(|chain| chain.save());
         persistence::save(path, self.starts, saved)
     }
