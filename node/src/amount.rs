@@ -1,8 +1,7 @@
 //! Amounts as people type them.
 
-use raftpool_api::dto::Decimal;
 use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
-use raftpool_ledger::coin::{CoinParams, Currency};
+use raftpool_ledger::coin::Currency;
 
 /// A whole number of atomic units, or a number of coins with a symbol. The command line is parsed before
 /// the coin is known.
@@ -76,19 +75,10 @@ impl TypedAmount {
     }
 }
 
-/// An amount of the demo's coin, with all decimals and without the symbol.
-pub(crate) fn xel(atomic: impl Into<Decimal>) -> String {
-    let Decimal(atomic) = atomic.into();
-    CoinParams::DEFAULT.currency.amount(atomic).fixed()
-}
-
-/// The same, or a question mark.
-pub(crate) fn xel_if_known(atomic: Option<Decimal>) -> String {
-    atomic.map_or_else(|| "?".to_owned(), xel)
-}
-
 #[cfg(test)]
 mod tests {
+    use raftpool_ledger::coin::CoinParams;
+
     use super::*;
 
     const XEL: Currency = CoinParams::DEFAULT.currency;

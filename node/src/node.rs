@@ -416,13 +416,22 @@ async fn start_raft(
         // A full channel holds a reason already.
         let _ = fatal.try_send(reason.to_owned());
     });
+    let mut raft = raft_config(config, on_fatal)?;
+    raft.fault = interference.fault.clone();
+    RaftNode::start(raft)
+        .await
+        .with_context(|| format!("cannot open the ledger in {}", directory.display()))
+}
+
+/// The settings of a node's log and consensus.
+pub(crate) fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
+    let directory = &config.raw.node.data_directory;
     let identity = founding::data_identity(config)?;
     let storage = &config.raw.storage;
     let mut raft = RaftNodeConfig::new(directory, identity, on_fatal);
     raft.clock = Some(Arc::new(SystemClock));
     raft.certificate_clock = Some(Arc::new(CertificateClock));
     raft.instance = rand::random();
-    raft.fault = interference.fault.clone();
     raft.log_policy = storage.log_policy();
     raft.snapshot_bytes_per_second = storage.snapshot_bytes_per_second;
     raft.sync_stall_limit = storage.sync_stall_limit();
@@ -441,7 +450,5 @@ async fn start_raft(
             connect_from: cluster.connect_from,
         });
     }
-    RaftNode::start(raft)
-        .await
-        .with_context(|| format!("cannot open the ledger in {}", directory.display()))
+    Ok(raft)
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
+use raftpool_devnet::Devnet;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::process::{Child, Command};
@@ -54,6 +55,17 @@ pub struct DevnetAddresses {
 }
 
 impl DevnetAddresses {
+    pub(crate) fn of(devnet: &Devnet) -> Self {
+        Self {
+            daemons: devnet.daemon_urls(),
+            wallets: devnet.wallet_urls(),
+            daemon: devnet.daemon_url(),
+            wallet: devnet.wallet_url(),
+            control: devnet.control_url(),
+            pool_address: devnet.control().wallet_address(),
+        }
+    }
+
     /// The URLs of the daemon and the wallet of a node; the first ones when it has none of its own.
     pub fn of_node(&self, node_id: u64) -> (&str, &str) {
         let backends = self.daemons.iter().zip(&self.wallets);

@@ -13,7 +13,7 @@ use raftpool_tests::command::{holds, tell};
 use raftpool_tests::processes::{MINERS, executable};
 use raftpool_tests::wait;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
 /// The demo's miners hash for real, on cores that they share with other tests.
@@ -22,23 +22,22 @@ const DEADLINE: Duration = Duration::from_secs(180);
 #[tokio::test(flavor = "multi_thread")]
 async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Result<()> {
     let root = tempfile::tempdir()?;
-    let demo = Demo::start(root.path())?;
+    let demo = Demo::start(root.path(), &[], &[])?;
     demo.line_with("the sample account is ready").await?;
-    demo.line_with("deposited 5 XEL into the bonus pool")
-        .await?;
     demo.line_with("is your code").await?;
     for address in MINERS {
         demo.line_with(address).await?;
     }
-    let mut miner = demo.log_in("/account   username").await?;
+    let mut miner = demo.log_in("/account   user").await?;
     check_sample_data(&mut miner).await?;
+    check_history(&demo, &mut miner).await?;
     let email = demo.line_with("New login as demo").await?;
     holds(&email, "email to demo@example.org")?;
     let port = miner.node.port();
     demo.line_with(&format!("http://localhost:{port}/account/security"))
         .await?;
 
-    let mut owner = demo.log_in("/panel     username").await?;
+    let mut owner = demo.log_in("/panel     user").await?;
     let killed = get(&mut miner, "/api/v1/pool").await?["node"]["id"].to_string();
     let directory = demo.directory.display().to_string();
     tell(&["demo", "kill", &killed, "--directory", &directory])?;
@@ -52,10 +51,80 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
     assert_eq!(owner.get("").await?.expect(200)?["role"], "owner");
     demo.stop().await?;
 
-    let demo = Demo::start(root.path())?;
-    let mut miner = demo.log_in("/account   username").await?;
+    let demo = Demo::start(root.path(), &[], &[])?;
+    demo.line_with("are sample data").await?;
+    let mut miner = demo.log_in("/account   user").await?;
     check_sample_data(&mut miner).await?;
     demo.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn without_sample_data_the_pool_is_new_and_the_visitor_has_the_whole_rate_limit() -> Result<()>
+{
+    let root = tempfile::tempdir()?;
+    // Bursts of ten, refilled far more slowly than the screen polls.
+    let limit = [("RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX", "20")];
+    let demo = Demo::start(root.path(), &["--no-sample-data"], &limit)?;
+    demo.line_with("XEL paid").await?;
+    let site = demo.address_in("site     http").await?;
+    let http = reqwest::Client::builder().no_proxy().build()?;
+    let response = http
+        .get(format!("http://{site}/api/v1/pool"))
+        .send()
+        .await?;
+    holds(response.headers()["ratelimit"].to_str()?, "r=9;")?;
+    let pool: Value = response.json().await?;
+    assert_eq!(pool["price"], Value::Null);
+    assert_eq!(pool["accounts"]["deposits_atomic"], "0");
+    assert!(pool["totals"]["miners"].as_u64() <= Some(2), "{pool}");
+    assert!(!demo.directory.join("history").exists());
+    demo.stop().await
+}
+
+/// The history is labelled and consistent, and the running pool continues it.
+async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
+    demo.line_with("are sample data").await?;
+    let branding = get(visitor, "/api/v1/branding").await?;
+    holds(&branding["announcement"].to_string(), "sample data")?;
+    let pool = get(visitor, "/api/v1/pool").await?;
+    assert_eq!(pool["price"]["currency"], "USD");
+    assert_eq!(pool["active"], json!({"miners": 5, "workers": 11}));
+    let series = get(visitor, "/api/v1/pool/series?step=day").await?;
+    let first_ms = series["first_share_ms"].as_u64().context("no shares")?;
+    let now_ms = pool["node"]["now_ms"].as_u64().context("no time")?;
+    assert!(now_ms - first_ms >= 167 * 3_600_000, "{series}");
+    let alice = get(visitor, &format!("/api/v1/miners/{}", MINERS[0])).await?;
+    assert_eq!(alice["workers"]["count"], 5);
+    assert_eq!(alice["workers"]["offline"], 1);
+
+    // The last payout of the history is hours old, and the nodes settle its last blocks.
+    let config = demo.directory.join("node-1/raftpool.toml");
+    let config = config.display().to_string();
+    wait::until("a payout by the running pool", DEADLINE, || async {
+        demo.produce_blocks(5).await?;
+        let payouts = get(&mut visitor.clone(), "/api/v1/payouts?limit=1").await?;
+        let payout = &payouts["items"][0];
+        let is_new = payout["reserved_at_ms"].as_u64() > Some(now_ms - 3_600_000);
+        ensure!(is_new && payout["status"] == "confirmed", "{payout}");
+        let later = get(&mut visitor.clone(), "/api/v1/pool").await?;
+        let settled = later["totals"]["blocks_settled"].as_u64();
+        ensure!(settled >= pool["totals"]["blocks"].as_u64(), "{later}");
+        Ok(Some(()))
+    })
+    .await?;
+    wait::until("a pool without findings", DEADLINE, || async {
+        let status = tell(&["cluster", "status", &config, "--output=json"])?;
+        let status: Value = serde_json::from_str(&status)?;
+        let mut findings = status["findings"].as_array().context("no list")?.iter();
+        // The demo has no backups, which is only noted.
+        ensure!(findings.all(|it| it["severity"] == "info"), "{status}");
+        Ok(Some(()))
+    })
+    .await?;
+    holds(
+        &tell(&["ledger", "verify", &config])?,
+        "every invariant holds",
+    )
 }
 
 async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
@@ -82,6 +151,11 @@ async fn get(visitor: &mut Visitor, path: &str) -> Result<Value> {
     visitor.ask("GET", path, Value::Null).await?.expect(200)
 }
 
+fn word_after<'a>(line: &'a str, label: &str) -> Result<&'a str> {
+    let (_, rest) = line.split_once(label).context("incomplete line")?;
+    Ok(rest.split(['/', ',']).next().unwrap_or(rest))
+}
+
 /// A running demo. Its processes exit when it is dropped.
 struct Demo {
     child: Child,
@@ -90,12 +164,14 @@ struct Demo {
 }
 
 impl Demo {
-    fn start(root: &Path) -> Result<Self> {
+    fn start(root: &Path, options: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
         let (directory, output) = (root.join("demo"), root.join("output"));
         let file = File::create(&output)?;
         let child = Command::new(executable()?)
             .args(["demo", "--plain", "--load=25", "--directory"])
             .arg(&directory)
+            .args(options)
+            .envs(environment.iter().copied())
             // An unplanned election can leave the outcome of a setup step unknown.
             .env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")
             // Requests to the demo's nodes must bypass a proxy; this one accepts no connection.
@@ -126,17 +202,32 @@ impl Demo {
         .await
     }
 
+    /// The address of the URL in the line that contains `text`.
+    async fn address_in(&self, text: &str) -> Result<SocketAddr> {
+        let port = word_after(&self.line_with(text).await?, "http://localhost:")?.parse()?;
+        Ok(SocketAddr::from(([127, 0, 0, 1], port)))
+    }
+
+    async fn produce_blocks(&self, count: u64) -> Result<()> {
+        let network = std::fs::read(self.directory.join("network.json"))?;
+        let network: Value = serde_json::from_slice(&network)?;
+        let control = network["control"].as_str().context("no control URL")?;
+        let http = reqwest::Client::builder().no_proxy().build()?;
+        let request = http.post(format!("{control}/control/produce_blocks"));
+        request
+            .json(&json!({"count": count}))
+            .send()
+            .await?
+            .error_for_status()?;
+        Ok(())
+    }
+
     /// Logs in with the URL, username and password of the line that contains `text`.
     async fn log_in(&self, text: &str) -> Result<Visitor> {
         let line = self.line_with(text).await?;
-        let after = |label: &str| {
-            let (_, rest) = line.split_once(label).context("incomplete login")?;
-            anyhow::Ok(rest.split(['/', ',']).next().unwrap_or(rest).to_owned())
-        };
-        let port: u16 = after("http://localhost:")?.parse()?;
-        let (name, password) = (after("username ")?, after("password ")?);
-        let mut visitor = Visitor::new(SocketAddr::from(([127, 0, 0, 1], port)));
-        visitor.log_in(&name, &password).await?.expect(201)?;
+        let (name, password) = (word_after(&line, "user ")?, word_after(&line, "password ")?);
+        let mut visitor = Visitor::new(self.address_in(text).await?);
+        visitor.log_in(name, password).await?.expect(201)?;
         Ok(visitor)
     }
 

@@ -1,4 +1,4 @@
-//! The control loops one step at a time, for the tests of coins.
+//! The control loops one step at a time, for the tests of coins and the demo's sample history.
 
 use std::sync::Arc;
 

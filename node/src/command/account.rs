@@ -151,7 +151,7 @@ pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<ExitCode
 }
 
 /// 96 random bits, in groups that can be typed.
-pub(super) fn new_password() -> String {
+fn new_password() -> String {
     rand::random::<[[u8; 3]; 4]>().map(hex::encode).join("-")
 }
 

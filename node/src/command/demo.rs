@@ -1,21 +1,24 @@
 //! `raftpool demo`: a whole pool on one machine and one screen.
 //!
-//! Real processes of this very program (a simulated network, three nodes, three miners) talk over
+//! Real processes of this very program (a simulated network, three nodes and miners) talk over
 //! loopback as they would in production; the screen reads the public API of a node that lives.
 
 mod account;
 mod api;
 mod balancer;
 mod directory;
+mod frame;
 mod gateway;
-mod incentives;
+mod history;
 mod mailbox;
 mod miners;
 mod monero;
 mod network;
 mod operator;
 mod pool;
+mod price;
 mod retarget;
+mod scene;
 mod screen;
 mod story;
 
@@ -28,25 +31,28 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use raftpool_devnet::Dialect;
 use rustix::process::{Pid, Signal, kill_process};
+use tokio::time::MissedTickBehavior;
 
 use super::examples;
 use crate::arguments::dialect;
 use crate::process::DevnetAddresses;
 use network::Layout;
 use pool::DemoPool;
-use screen::Screen;
+use screen::{Access, Screen};
 use story::Story;
+
+const DEFAULT_DIRECTORY: &str = ".demo";
 
 /// How often the screen is brought up to date.
 const REFRESH: Duration = Duration::from_millis(1_000);
 
 /// Run a complete pool on a simulated XELIS network
 ///
-/// Starts a simulated network, a three-node cluster and three miners that do real hashing. One
-/// screen shows the URLs and logins for the site and the admin panel, the nodes, shares, blocks,
-/// balances and payouts, and the emails that the pool sends. To test failover, run `raftpool demo
-/// kill 1` in another terminal; the URLs keep working. Ctrl-C stops everything; the next run
-/// resumes from the saved state.
+/// Starts a simulated network, a three-node cluster and miners that do real hashing. A new pool
+/// has a week of sample history. One screen shows the URLs and logins for the site and the admin
+/// panel, the nodes, blocks and payouts, and the emails that the pool sends. To test failover, run
+/// `raftpool demo kill 1` in another terminal; the URLs keep working. Ctrl-C stops everything; the
+/// next run resumes from the saved state.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = examples::DEMO)]
@@ -68,7 +74,7 @@ pub(crate) enum DemoAction {
         #[arg(value_parser = clap::value_parser!(u32).range(1..=3))]
         node: u32,
         /// Directory for the demo's data and logs
-        #[arg(long, value_name = "DIRECTORY", default_value = ".demo")]
+        #[arg(long, value_name = "DIRECTORY", default_value = DEFAULT_DIRECTORY)]
         directory: PathBuf,
     },
     /// Stop a node's wallet; if that node is the leader, it pays with another node's wallet
@@ -84,7 +90,7 @@ pub(crate) struct WalletArgs {
     #[arg(value_parser = clap::value_parser!(u32).range(1..=3))]
     node: u32,
     /// Directory for the demo's data and logs
-    #[arg(long, value_name = "DIRECTORY", default_value = ".demo")]
+    #[arg(long, value_name = "DIRECTORY", default_value = DEFAULT_DIRECTORY)]
     directory: PathBuf,
 }
 
@@ -92,7 +98,7 @@ pub(crate) struct WalletArgs {
 #[derive(Debug, Args)]
 pub(crate) struct DemoRunArgs {
     /// Directory for the demo's data and logs
-    #[arg(long, value_name = "DIRECTORY", default_value = ".demo")]
+    #[arg(long, value_name = "DIRECTORY", default_value = DEFAULT_DIRECTORY)]
     directory: PathBuf,
     /// Start from scratch: remove the files of earlier runs from the directory
     #[arg(long)]
@@ -101,7 +107,7 @@ pub(crate) struct DemoRunArgs {
     /// in the pool until --fresh
     #[arg(long, value_name = "COINS", value_delimiter = ',', value_parser = coin, default_value = "xelis")]
     coins: Vec<DemoCoin>,
-    /// CPU usage of each of the three miners, in percent of one core
+    /// CPU usage of the miners, in percent of three cores
     #[arg(long, value_name = "PERCENT", default_value_t = 40, value_parser = clap::value_parser!(u8).range(1..=100))]
     load: u8,
     /// Exit after this many payouts of each coin have been confirmed in this run
@@ -114,7 +120,8 @@ pub(crate) struct DemoRunArgs {
     /// terminal)
     #[arg(long)]
     plain: bool,
-    /// Do not create the sample account, and start a new pool without incentives
+    /// Omit the sample account and price. A new pool starts empty, without incentives, with three
+    /// workers, and finds a block about every 20 seconds
     #[arg(long)]
     no_sample_data: bool,
     /// Start a simulated PayPal, and offer it to miners unless --no-sample-data is given
@@ -154,15 +161,15 @@ async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {
     if has_monero {
         monero::check_programs()?;
     }
-    if args.fresh {
+    if args.fresh || history::was_interrupted(&args.directory) {
         directory::clear(&args.directory)?;
     }
-    println!("Starting a simulated XELIS network, three nodes and three miners ...");
+    println!("Starting a simulated XELIS network, three nodes and miners ...");
     if has_monero {
         println!("Starting monerod and its wallet on a private chain ...");
     }
-    let mut pool = DemoPool::start(args, has_monero).await?;
-    let result = show(args, &mut pool).await;
+    let (mut pool, access) = DemoPool::start(args, has_monero).await?;
+    let result = show(args, &mut pool, access).await;
     println!("Stopping ...");
     pool.stop().await;
     result?;
@@ -172,6 +179,13 @@ async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {
         args.directory.display()
     );
     Ok(())
+}
+
+/// The shortest length that the pool accepts, so that a login fits on one row. The demo listens only on
+/// loopback addresses.
+fn new_password() -> String {
+    let groups = rand::random::<[u16; 4]>().map(|bits| format!("{:03x}", bits >> 4));
+    groups.join("-")
 }
 
 /// Kills a node of the demo that runs in `directory`.
@@ -209,10 +223,13 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn show(args: &DemoRunArgs, pool: &mut DemoPool) -> anyhow::Result<()> {
-    let mut screen = Screen::new(args.plain);
+async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow::Result<()> {
+    let coins = 1 + usize::from(access.monero_stratum.is_some());
+    let mut screen = Screen::new(access, args.plain);
     let mut story = Story::default();
     let mut ticks = tokio::time::interval(REFRESH);
+    // After a stall, a burst of requests would only hit the rate limit.
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let interrupted = tokio::signal::ctrl_c();
     tokio::pin!(interrupted);
     loop {
@@ -237,7 +254,7 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool) -> anyhow::Result<()> {
         drawn?;
         if args
             .until_payouts
-            .is_some_and(|wanted| story.payouts_confirmed() >= wanted)
+            .is_some_and(|wanted| story.has_payouts(wanted, coins))
         {
             return Ok(());
         }

@@ -91,14 +91,7 @@ pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
         .await
         .context("cannot start the simulated network")?;
     devnet.control().set_traffic(0, args.traffic_bytes);
-    let addresses = DevnetAddresses {
-        daemons: devnet.daemon_urls(),
-        wallets: devnet.wallet_urls(),
-        daemon: devnet.daemon_url(),
-        wallet: devnet.wallet_url(),
-        control: devnet.control_url(),
-        pool_address: devnet.control().wallet_address(),
-    };
+    let addresses = DevnetAddresses::of(&devnet);
     for (daemon, wallet) in addresses.daemons.iter().zip(&addresses.wallets) {
         println!("daemon   {daemon}");
         println!("wallet   {wallet}");

@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use tokio::sync::broadcast::Receiver;
 
 use super::mailbox::{Email, Mailbox};
-use super::miners::miner_addresses;
-use crate::command::account::new_password;
+use super::miners::NAMED_MINERS;
+use super::new_password;
 use crate::files::WholeFile;
 
 const NAME: &str = "demo";
@@ -107,7 +107,7 @@ impl SampleAccount {
         self.is_set_up = true;
         self.store(&file)?;
         Ok(Some(
-            "the sample account is ready: it tracks all miners, in two groups".into(),
+            "the sample account is ready: it tracks alice and bob".into(),
         ))
     }
 
@@ -135,7 +135,7 @@ impl Client {
         let rules = json!({"rules": [{"kind": "block_found", "is_on": true}]});
         self.send(Method::PATCH, "/account/notices/rules", Some(rules))
             .await?;
-        for (_, address) in miner_addresses() {
+        for (_, address) in NAMED_MINERS {
             self.track(address).await?;
         }
         self.create_groups().await

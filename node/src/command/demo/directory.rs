@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 
-use super::miners::MINERS;
+use super::miners::SAMPLE_WORKERS;
 use super::network::NODES;
 
 /// Says that the names below are the demo's here.
@@ -17,10 +17,11 @@ const MARK_TEXT: &str =
 pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
 
 /// Files and folders in the directory itself; the logs come on top.
-const NAMES: [&str; 14] = [
+const NAMES: [&str; 15] = [
     "accounts.key",
     "authority",
     "balancer.json",
+    super::history::FILE,
     super::monero::NAME,
     "network.json",
     "network.log",
@@ -115,7 +116,8 @@ fn is_ours(directory: &Path) -> bool {
 fn made(directory: &Path) -> Vec<PathBuf> {
     let nodes = NODES.map(|node| format!("node-{node}"));
     let logs = nodes.iter().map(String::as_str);
-    let logs = logs.chain(MINERS.iter().map(|(.., worker)| *worker));
+    // They include the workers of a pool without history.
+    let logs = logs.chain(SAMPLE_WORKERS.iter().map(|worker| worker.name));
     let logs = logs.map(|name| directory.join(format!("{name}.log")));
     let of_nodes = nodes.iter().flat_map(|node| {
         let node = directory.join(node);

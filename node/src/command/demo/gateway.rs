@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use raftpool_api::dto::admin::SettingsRequest;
-use raftpool_api::dto::price::{PriceChange, PriceRequest};
 use raftpool_api::paths;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
 use serde_json::json;
@@ -16,9 +15,6 @@ use crate::admin_client::AdminClient;
 use crate::system::{SystemClock, user_name};
 
 const REASON: &str = "demo setup";
-/// 100 USD, so that a block's reward is worth a sale.
-const PRICE_NANO: u64 = 100_000_000_000;
-const PRICE_LIFETIME_MS: u64 = 30 * 86_400_000;
 const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -51,7 +47,7 @@ pub(super) async fn start(args: &DemoRunArgs) -> anyhow::Result<String> {
     ))
 }
 
-/// Offers PayPal and sets a price, unless the pool has them, and returns a line for the screen.
+/// Offers PayPal, unless the pool has a gateway, and returns a line for the screen.
 pub(super) async fn enable(client: AdminClient) -> anyhow::Result<Option<String>> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -66,19 +62,6 @@ pub(super) async fn enable(client: AdminClient) -> anyhow::Result<Option<String>
 }
 
 async fn configure(client: &AdminClient) -> anyhow::Result<()> {
-    if client.get(paths::PRICE).await?.value.current.is_none() {
-        let request = PriceRequest {
-            author: user_name(),
-            reason: REASON.into(),
-            change: PriceChange::Set {
-                currency: "USD".into(),
-                price_nano: PRICE_NANO.into(),
-                lifetime_ms: PRICE_LIFETIME_MS,
-                is_confirmed: true,
-            },
-        };
-        client.post(paths::CHANGE_PRICE, &request).await?;
-    }
     let settings = client.get(paths::SETTINGS).await?.value.settings;
     let mut settings = settings.context("the pool has no settings yet")?;
     let terms = settings.0.get("gateway");

@@ -3,8 +3,6 @@
 //! One task alternates between other people's blocks and the miner's shares. Blocks come a hundred times
 //! as often as on mainnet, so an independent miner would lose many of its blocks in races.
 
-pub(super) mod view;
-
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,10 +25,15 @@ pub(super) const NAME: &str = "monero";
 pub(super) const MINER_NAME: &str = "carol";
 
 const PROGRAMS: [&str; 3] = ["monerod", "monero-wallet-rpc", "setpriv"];
-/// Shares have difficulty 1, so one in four is a block. Generating a block costs as many hashes.
-const NETWORK_DIFFICULTY: u64 = 4;
-const BLOCKS_PER_SHARE: u32 = 3;
-const BLOCK_PAUSE: Duration = Duration::from_millis(700);
+/// Shares have difficulty 1, so one in eight is a block. Generating a block costs as many hashes.
+const NETWORK_DIFFICULTY: u64 = 8;
+const BLOCKS_PER_TURN: u32 = 3;
+/// Enough for more than 1 H/s. The API rounds hashrates down, and estimates earnings from them.
+const SHARES_PER_TURN: u32 = 8;
+/// Lets a share that is a block reach the daemon before anything else is mined at its height.
+const SHARE_PAUSE: Duration = Duration::from_millis(200);
+/// Between two attempts on a daemon or a node that fails.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Consecutive failures of the daemon after which the demo stops.
 const FAILURES_MAX: u32 = 10;
@@ -41,7 +44,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct DemoMonero {
     programs: Arc<Programs>,
     /// Each node's port for miners.
-    stratum: Vec<SocketAddr>,
+    pub(super) stratum: Vec<SocketAddr>,
     driver: JoinSet<anyhow::Error>,
 }
 
@@ -180,41 +183,46 @@ payout_interval_ms = 20000
 async fn drive(programs: Arc<Programs>, pools: Vec<SocketAddr>) -> anyhow::Error {
     let (mut miner, mut turn, mut failures) = (None, 0_usize, 0);
     loop {
-        let height = match advance(&programs).await {
-            Ok(height) => height,
+        match advance(&programs).await {
+            Ok(()) => failures = 0,
             Err(error) if failures >= FAILURES_MAX => {
                 let logs = programs.directory.display();
                 return error.context(format!("the Monero daemon failed; see its logs in {logs}"));
             }
-            Err(_) => {
-                failures += 1;
-                continue;
-            }
-        };
-        failures = 0;
-        let mining = mine_share(miner.take(), pools[turn % pools.len()], height);
-        match timeout(SHARE_TIMEOUT, mining).await {
-            Ok(Ok(connected)) => miner = Some(connected),
-            // The node is starting, or was killed.
-            _ => turn += 1,
+            Err(_) => failures += 1,
+        }
+        for _ in 0..SHARES_PER_TURN {
+            let mining = mine_share(miner.take(), pools[turn % pools.len()], &programs.daemon);
+            let Ok(Ok(connected)) = timeout(SHARE_TIMEOUT, mining).await else {
+                // The node is starting, or was killed.
+                turn += 1;
+                sleep(RETRY_PAUSE).await;
+                break;
+            };
+            miner = Some(connected);
+            sleep(SHARE_PAUSE).await;
         }
     }
 }
 
-/// Generates other people's blocks, and returns the height of the next block.
-async fn advance(programs: &Programs) -> anyhow::Result<u64> {
+/// Generates other people's blocks.
+async fn advance(programs: &Programs) -> anyhow::Result<()> {
     let others = regtest::address(0);
-    for _ in 0..BLOCKS_PER_SHARE {
-        sleep(BLOCK_PAUSE).await;
+    for _ in 0..BLOCKS_PER_TURN {
         programs.daemon.generate(1, &others).await?;
     }
     // By itself the wallet scans only every 20 seconds. The pool reports a wallet that fails.
     let _ = programs.wallet.client().refresh().await;
-    Ok(programs.daemon.client().tip().await?.height + 1)
+    Ok(())
 }
 
 /// Every nonce is a share at difficulty 1, so only the node needs RandomX.
-async fn mine_share(miner: Option<Miner>, pool: SocketAddr, height: u64) -> anyhow::Result<Miner> {
+async fn mine_share(
+    miner: Option<Miner>,
+    pool: SocketAddr,
+    daemon: &RegtestDaemon,
+) -> anyhow::Result<Miner> {
+    let height = daemon.client().tip().await?.height + 1;
     let login = format!("{}.laptop", miner_address());
     let mut miner = match miner {
         Some(miner) => miner,

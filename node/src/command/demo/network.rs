@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::directory::CONFIGURATION_HEAD;
 use super::monero::DemoMonero;
-use super::{balancer, incentives};
+use super::{DEFAULT_DIRECTORY, balancer, history};
 use crate::command::account::make_key_file;
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
@@ -19,13 +19,30 @@ use crate::system::now_ms;
 pub(super) const NODES: [u64; 3] = [1, 2, 3];
 
 /// The simulated network's difficulty until the miners' hashrate is known.
-const NETWORK_DIFFICULTY: u64 = 6_000;
+pub(super) const NETWORK_DIFFICULTY: u64 = 6_000;
 
 /// Other people's blocks, so that the chain moves and blocks become stable soon.
 pub(super) const FOREIGN_BLOCK_EVERY_MS: u64 = 2_000;
 
 /// Other people's transactions in a block at most, so that the base fee moves.
 const TRAFFIC_BYTES: u64 = 400_000;
+
+/// Preferred in the default directory only, so that other demos on the machine leave them free.
+const DEFAULT_PORTS: BalancerPorts = BalancerPorts {
+    site: 8470,
+    panel: 8471,
+};
+
+/// Fee tiers, referrals and a bonus. Like all settings, they take effect at the cluster's bootstrap.
+const INCENTIVES: &str = r#"[settings.incentives]
+referral_bps = 1000
+tiers = [
+  { days_min = 1, rebate_bps = 1000 },
+  { days_min = 30, rebate_bps = 2500 },
+  { hashrate_min = 1_000_000, rebate_bps = 4000 },
+]
+bonus = { period = "week", mark_bps = 100, days_min = 1, fee_part_bps = 1000 }
+"#;
 
 /// Where a node listens.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -36,7 +53,7 @@ pub(super) struct NodePorts {
     stratum: u16,
     /// For the site; missing in the directory of an earlier release.
     #[serde(default)]
-    api: u16,
+    pub(super) api: u16,
     /// For the admin panel; missing in the directory of an earlier release.
     #[serde(default)]
     panel: u16,
@@ -56,6 +73,7 @@ pub(super) struct Shared<'a> {
     /// `None` if the environment configures email.
     pub(super) mail_port: Option<u16>,
     pub(super) has_incentives: bool,
+    pub(super) has_history: bool,
     pub(super) monero: Option<&'a DemoMonero>,
     /// The sections of the payment providers; may be empty.
     pub(super) gateways: String,
@@ -105,6 +123,14 @@ impl Layout {
         self.directory.join("ports.json")
     }
 
+    pub(super) fn history_file(&self) -> PathBuf {
+        self.directory.join(history::FILE)
+    }
+
+    pub(super) fn network_state_file(&self) -> PathBuf {
+        self.directory.join("network-state.json")
+    }
+
     pub(super) fn network_file(&self) -> PathBuf {
         Self::network_file_in(&self.directory)
     }
@@ -143,7 +169,7 @@ impl Layout {
         }
     }
 
-    pub(super) fn network_arguments(&self, dialect: Dialect) -> Vec<String> {
+    pub(super) fn network_arguments(&self, dialect: Dialect, difficulty: u64) -> Vec<String> {
         let at = |name: &str| self.directory.join(name).display().to_string();
         vec![
             "devnet".into(),
@@ -152,11 +178,11 @@ impl Layout {
             "--control-port=0".into(),
             format!("--backends={}", NODES.len()),
             format!("--traffic-bytes={TRAFFIC_BYTES}"),
-            format!("--difficulty={NETWORK_DIFFICULTY}"),
+            format!("--difficulty={difficulty}"),
             format!("--dialect={dialect}"),
             format!("--foreign-block-every-ms={FOREIGN_BLOCK_EVERY_MS}"),
             format!("--wallet-password-file={}", at("wallet-password")),
-            format!("--state-file={}", at("network-state.json")),
+            format!("--state-file={}", self.network_state_file().display()),
             format!("--addresses-file={}", self.network_file().display()),
         ]
     }
@@ -221,7 +247,11 @@ impl Layout {
     ) -> anyhow::Result<BalancerPorts> {
         let file = self.directory.join("balancer.json");
         let text = std::fs::read(&file).unwrap_or_default();
-        let previous: BalancerPorts = serde_json::from_slice(&text).unwrap_or_default();
+        let previous = match serde_json::from_slice(&text) {
+            Ok(previous) => previous,
+            Err(_) if self.directory == Path::new(DEFAULT_DIRECTORY) => DEFAULT_PORTS,
+            Err(_) => BalancerPorts::default(),
+        };
         let loopback = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
         let (apis, panels): (Vec<_>, Vec<_>) = nodes
             .iter()
@@ -271,6 +301,7 @@ from = "pool@example.org"
 
 fn configuration(shared: &Shared<'_>, node: u64, ports: &NodePorts) -> String {
     let (daemon, wallet) = shared.network.of_node(node);
+    let payout_interval_ms = if shared.has_history { 600_000 } else { 20_000 };
     format!(
         r#"{CONFIGURATION_HEAD}
 [pool]
@@ -317,7 +348,7 @@ region = "this machine"
 api_url = "http://127.0.0.1:{api}"
 [settings]
 payout_threshold_atomic = 1000000
-payout_interval_ms = 20000
+payout_interval_ms = {payout_interval_ms}
 operator_second_factor = "optional"
 {rules}"#,
         peer = ports.peer,
@@ -325,9 +356,10 @@ operator_second_factor = "optional"
         site = shared.site_port,
         mail = shared.mail_port.map(mail_section).unwrap_or_default(),
         gateways = shared.gateways,
-        rules = match shared.has_incentives {
-            true => incentives::SETTINGS,
-            false => "",
+        rules = if shared.has_incentives {
+            INCENTIVES
+        } else {
+            ""
         },
         panel = ports.panel,
         stratum = ports.stratum,

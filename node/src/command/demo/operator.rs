@@ -9,8 +9,8 @@ use raftpool_api::dto::panel::CreateUserRequest;
 use raftpool_api::paths;
 use serde::{Deserialize, Serialize};
 
+use super::new_password;
 use crate::admin_client::AdminClient;
-use crate::command::account::new_password;
 use crate::files::WholeFile;
 use crate::system::user_name;
 

@@ -1,34 +1,32 @@
-//! The processes of the demo, and what their API says.
+//! The processes of the demo.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use raftpool_api::At;
-use raftpool_api::dto::block::Block;
+use futures_util::future::join_all;
 use raftpool_api::dto::cluster::MemberChange;
-use raftpool_api::dto::cluster::Nodes;
-use raftpool_api::dto::miner::MinerDetail;
-use raftpool_api::dto::payout::PayoutSummary;
-use raftpool_api::dto::pool::PoolAndNode;
-use raftpool_api::paths::{self, public};
+use raftpool_api::paths;
 use serde_json::json;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::TryRecvError;
 use tokio::task::JoinSet;
 
 use super::account::SampleAccount;
-use super::api::Api;
 use super::mailbox::{self, Email, Mailbox};
-use super::miners::{MINERS, miner_addresses};
-use super::monero::{self, DemoMonero, view::MoneroScene};
+use super::miners::{BASIC_WORKERS, SAMPLE_WORKERS, Speed, Worker};
+use super::monero::{self, DemoMonero};
 use super::network::{
-    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NODES, NodePorts, Shared, write,
+    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts, Shared,
+    write,
 };
 use super::operator::Operator;
 use super::retarget::Retarget;
-use super::{DemoRunArgs, gateway, incentives};
+use super::scene::{self, Scene};
+use super::screen::Access;
+use super::{DemoRunArgs, gateway, history, price};
 use crate::admin_client::{AdminClient, Missing};
 use crate::config::{Config, environment};
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
@@ -43,9 +41,6 @@ const STOP_DEADLINE: Duration = Duration::from_secs(10);
 /// How long a node that was killed stays away.
 const AWAY: Duration = Duration::from_secs(20);
 
-/// For one question to a node; one that is being killed must not hold up the screen.
-const QUESTION_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// Everything the demo started.
 pub(super) struct DemoPool {
     layout: Layout,
@@ -53,14 +48,11 @@ pub(super) struct DemoPool {
     network: Process,
     /// URL of the network's control interface.
     control: String,
-    retarget: Retarget,
+    /// `None` in a pool with history, whose difficulty continues that of the history.
+    retarget: Option<Retarget>,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
     monero: Option<DemoMonero>,
-    /// `None` until the cluster serves.
-    operator: Option<Operator>,
-    account: Option<SampleAccount>,
-    balancer: BalancerPorts,
     emails: Receiver<Email>,
     /// Tasks that create the sample data; each may return a line for the screen.
     setup: JoinSet<anyhow::Result<Option<String>>>,
@@ -76,36 +68,19 @@ struct DemoNode {
     died_at: Option<Instant>,
 }
 
-/// What a node's API says at one moment.
-pub(super) struct Scene {
-    pub(super) balancer: BalancerPorts,
-    pub(super) operator: Option<Operator>,
-    pub(super) account: Option<SampleAccount>,
-    pub(super) stratum: Vec<String>,
-    pub(super) pool: At<PoolAndNode>,
-    pub(super) nodes: Nodes,
-    /// What the next block asks for each KiB of a transaction, in atomic units.
-    pub(super) base_fee_atomic: Option<u64>,
-    /// Process id of each node that runs.
-    pub(super) process_ids: BTreeMap<u64, u32>,
-    /// In the order of [`miner_addresses`]; none until a miner's first share.
-    pub(super) miners: Vec<(String, Option<MinerDetail>)>,
-    /// The newest first, as the payouts.
-    pub(super) blocks: Vec<Block>,
-    pub(super) payouts: Vec<PayoutSummary>,
-    pub(super) monero: Option<MoneroScene>,
-}
-
 impl DemoPool {
     /// Starts all processes: first the network, then the nodes, which are formed into a cluster
     /// the first time, then the miners.
-    pub(super) async fn start(args: &DemoRunArgs, has_monero: bool) -> anyhow::Result<Self> {
+    pub(super) async fn start(
+        args: &DemoRunArgs,
+        has_monero: bool,
+    ) -> anyhow::Result<(Self, Access)> {
         let layout = Layout::new(&args.directory)?;
         let executable = std::env::current_exe().context("cannot locate the raftpool binary")?;
         layout.forget_addresses();
         layout.certify()?;
-        let (is_new, has_sample_data) = (!layout.is_resumed(), !args.no_sample_data);
-        let ports = layout.ports()?;
+        let (ports, difficulty) = prepare(args, &layout).await?;
+        let has_history = difficulty.is_some();
         let balancer = layout.start_balancers(&ports).await?;
         let mailbox = Mailbox::start().await.context("cannot listen for email")?;
         let emails = mailbox.subscribe();
@@ -114,28 +89,23 @@ impl DemoPool {
             true => Some(DemoMonero::start(&args.directory).await?),
             false => None,
         };
-        let arguments = layout.network_arguments(args.dialect);
+        let difficulty = difficulty.unwrap_or(NETWORK_DIFFICULTY);
+        let arguments = layout.network_arguments(args.dialect, difficulty);
         let log = layout.log("network");
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
         let addresses: DevnetAddresses = network
             .addresses(&layout.network_file(), START_DEADLINE)
             .await?;
-        if is_new && has_sample_data {
-            let mined = incentives::mine_deposit(&addresses).await;
-            mined.context("cannot mine the deposit for the bonus pool")?;
-        }
         let shared = Shared {
             network: &addresses,
             site_port: balancer.site,
             mail_port: mailbox.as_ref().map(|mailbox| mailbox.port),
-            has_incentives: has_sample_data,
+            has_incentives: has_history || !args.no_sample_data,
+            has_history,
             monero: monero.as_ref(),
             gateways: gateway::start(args).await?,
         };
         layout.configure(&shared, &ports)?;
-        let http = crate::system::local_http_client()
-            .timeout(QUESTION_TIMEOUT)
-            .build();
         let mut pool = Self {
             layout,
             executable,
@@ -143,24 +113,32 @@ impl DemoPool {
             nodes: BTreeMap::new(),
             miners: Vec::new(),
             monero,
-            operator: None,
-            account: None,
-            balancer,
             emails,
             setup: JoinSet::new(),
             control: addresses.control.clone(),
-            retarget: Retarget::default(),
-            http: http.context("cannot create the HTTP client")?,
+            retarget: (!has_history).then(Retarget::default),
+            http: scene::http_client()?,
         };
-        pool.start_cluster(&ports).await?;
-        pool.start_miners(args.load)?;
-        if has_sample_data {
-            pool.create_sample_data(mailbox, args.gateway)?;
-        }
-        Ok(pool)
+        let owner = pool.start_cluster(&ports).await?;
+        let workers: &[Worker] = if has_history {
+            &SAMPLE_WORKERS
+        } else {
+            &BASIC_WORKERS
+        };
+        pool.start_miners(workers, args.load)?;
+        let account = pool.create_sample_data(args, balancer, mailbox).await?;
+        let access = Access {
+            ports: balancer,
+            account: account.map(|account| (account.name, account.password)),
+            owner: (owner.name, owner.password),
+            stratum: pool.stratum(),
+            monero_stratum: pool.monero.as_ref().map(|monero| monero.stratum.clone()),
+            has_history,
+        };
+        Ok((pool, access))
     }
 
-    async fn start_cluster(&mut self, ports: &[NodePorts]) -> anyhow::Result<()> {
+    async fn start_cluster(&mut self, ports: &[NodePorts]) -> anyhow::Result<Operator> {
         for id in NODES {
             let node = self.start_node(id).await?;
             self.nodes.insert(id, node);
@@ -170,25 +148,32 @@ impl DemoPool {
             self.wait_until_serving(id).await?;
         }
         self.write_process_ids()?;
-        self.operator = Some(self.find_operator().await?);
+        let operator = self.find_operator().await?;
         if self.monero.is_some() {
             monero::allow_coins(&self.client()?).await?;
         }
-        Ok(())
+        Ok(operator)
     }
 
-    /// Runs in the background, because the account has to wait for the miners' first shares.
-    fn create_sample_data(&mut self, mailbox: Option<Mailbox>, sells: bool) -> anyhow::Result<()> {
-        let (client, file) = (self.client()?, self.layout.sample_account_file());
+    /// The account is set up in the background, because it may have to wait for the first shares.
+    async fn create_sample_data(
+        &mut self,
+        args: &DemoRunArgs,
+        balancer: BalancerPorts,
+        mailbox: Option<Mailbox>,
+    ) -> anyhow::Result<Option<SampleAccount>> {
+        if args.no_sample_data {
+            return Ok(None);
+        }
+        price::set_if_missing(&self.client()?).await?;
+        let file = self.layout.sample_account_file();
         let account = SampleAccount::load_or_generate(&file)?;
-        self.account = Some(account.clone());
         self.setup
-            .spawn(account.set_up(file, self.balancer.site, mailbox));
-        self.setup.spawn(incentives::fund_bonus(client));
-        if sells {
+            .spawn(account.clone().set_up(file, balancer.site, mailbox));
+        if args.gateway {
             self.setup.spawn(gateway::enable(self.client()?));
         }
-        Ok(())
+        Ok(Some(account))
     }
 
     /// Lines for the emails that arrived, and the setup tasks that ended, since the last call.
@@ -309,35 +294,39 @@ impl DemoPool {
         }
     }
 
-    fn start_miners(&mut self, load: u8) -> anyhow::Result<()> {
+    fn start_miners(&mut self, workers: &[Worker], load: u8) -> anyhow::Result<()> {
         let stratum = self.stratum();
-        for (n, (_, address, worker)) in MINERS.into_iter().enumerate() {
+        for (n, worker) in workers.iter().filter(|it| it.is_online()).enumerate() {
+            let Worker { address, name, .. } = *worker;
             let mut arguments = vec!["miner".to_owned()];
             let preferred = stratum.iter().cycle().skip(n).take(stratum.len());
             arguments.extend(preferred.map(|pool| format!("--pool={pool}")));
             arguments.extend([
                 format!("--address={address}"),
-                format!("--worker={worker}"),
+                format!("--worker={name}"),
                 "--threads=1".into(),
-                format!("--load={load}"),
+                format!("--load={}", worker.load_percent(load)),
             ]);
-            let log = self.layout.log(worker);
-            let miner = Process::start(worker, &self.executable, &arguments, &[], &log)?;
+            let log = self.layout.log(name);
+            let miner = Process::start(name, &self.executable, &arguments, &[], &log)?;
             self.miners.push(miner);
         }
         self.monero.iter_mut().for_each(DemoMonero::start_mining);
         Ok(())
     }
 
-    fn stratum(&self) -> Vec<String> {
+    fn stratum(&self) -> Vec<SocketAddr> {
         let addresses = self.nodes.values().flat_map(|node| &node.addresses.stratum);
-        addresses.map(ToString::to_string).collect()
+        addresses.copied().collect()
     }
 
     /// Adapts the network's difficulty to the miners' hashrate.
     pub(super) async fn retarget(&mut self, scene: &Scene) {
-        let work = scene.pool.value.pool.totals.work.0;
-        let Some(difficulty) = self.retarget.observe(Instant::now(), work) else {
+        let (Some(retarget), Some(xelis)) = (&mut self.retarget, scene.coins.first()) else {
+            return;
+        };
+        let Some(difficulty) = retarget.observe(Instant::now(), xelis.pool.pool.totals.work.0)
+        else {
             return;
         };
         let body = json!({"every_ms": FOREIGN_BLOCK_EVERY_MS, "difficulty": difficulty});
@@ -347,7 +336,7 @@ impl DemoPool {
         // After a failure, the next observation returns a difficulty again.
         let response = request.json(&body).send().await;
         if response.is_ok_and(|response| response.status().is_success()) {
-            self.retarget.difficulty = difficulty;
+            retarget.difficulty = difficulty;
         }
     }
 
@@ -394,26 +383,18 @@ impl DemoPool {
     }
 
     fn write_process_ids(&self) -> anyhow::Result<()> {
-        let ids: BTreeMap<String, u32> = self
-            .process_ids()
-            .into_iter()
-            .map(|(node, id)| (node.to_string(), id))
-            .collect();
-        write(&self.layout.processes(), &serde_json::to_string(&ids)?)
-    }
-
-    fn process_ids(&self) -> BTreeMap<u64, u32> {
-        let ids = self.nodes.iter().filter_map(|(node, process)| {
-            let id = process.process.as_ref()?.id()?;
-            Some((*node, id))
-        });
-        ids.collect()
+        let ids = self
+            .nodes
+            .iter()
+            .filter_map(|(id, node)| Some((id.to_string(), node.process.as_ref()?.id()?)));
+        let ids = serde_json::to_string(&BTreeMap::from_iter(ids))?;
+        write(&self.layout.processes(), &ids)
     }
 
     /// What the first node that answers says.
     pub(super) async fn scene(&self) -> anyhow::Result<Option<Scene>> {
         for node in self.nodes.values().filter(|node| node.process.is_some()) {
-            match self.scene_of(&node.addresses).await {
+            match Scene::read(&self.http, node.addresses.api, self.monero.is_some()).await {
                 Ok(scene) => return Ok(Some(scene)),
                 Err(error) if error.is::<reqwest::Error>() => {}
                 Err(error) => return Err(error),
@@ -422,43 +403,11 @@ impl DemoPool {
         Ok(None)
     }
 
-    async fn scene_of(&self, addresses: &NodeAddresses) -> anyhow::Result<Scene> {
-        let api = Api::new(&self.http, addresses.api);
-        let mut miners: Vec<(String, Option<MinerDetail>)> = Vec::new();
-        for (name, address) in miner_addresses() {
-            let miner = api.find(public::MINER.of(address)).await?;
-            miners.push((name.to_owned(), miner.map(|miner| miner.value)));
-        }
-        let blocks = api.get(public::BLOCKS.with("limit", 8)).await?;
-        let payouts = api.get(public::PAYOUTS.with("limit", 4)).await?;
-        let state = self.http.get(format!("{}/control/state", self.control));
-        let state: serde_json::Value = state.send().await?.json().await?;
-        Ok(Scene {
-            base_fee_atomic: state["base_fee_atomic"].as_u64(),
-            stratum: self.stratum(),
-            pool: api.get(public::POOL).await?,
-            nodes: api.get(public::NODES).await?,
-            process_ids: self.process_ids(),
-            miners,
-            blocks: blocks.value.items,
-            payouts: payouts.value.items,
-            monero: match &self.monero {
-                Some(monero) => Some(MoneroScene::read(monero, api).await?),
-                None => None,
-            },
-            balancer: self.balancer,
-            operator: self.operator.clone(),
-            account: self.account.clone(),
-        })
-    }
-
     /// Stops the miners first and the network last.
     pub(super) async fn stop(mut self) {
         self.setup.abort_all();
         let _ = std::fs::remove_file(self.layout.processes());
-        for miner in &mut self.miners {
-            miner.stop(STOP_DEADLINE).await;
-        }
+        join_all(self.miners.iter_mut().map(|it| it.stop(STOP_DEADLINE))).await;
         for node in self.nodes.values_mut().rev() {
             if let Some(process) = &mut node.process {
                 process.stop(STOP_DEADLINE).await;
@@ -469,6 +418,26 @@ impl DemoPool {
             monero.stop().await;
         }
     }
+}
+
+/// Reserves the nodes' ports, and gives a new pool its history. Also returns the network difficulty for
+/// a pool with history.
+async fn prepare(
+    args: &DemoRunArgs,
+    layout: &Layout,
+) -> anyhow::Result<(Vec<NodePorts>, Option<u64>)> {
+    let needs_history = !layout.is_resumed() && !args.no_sample_data;
+    let ports = layout.ports()?;
+    if !needs_history && !history::exists(&args.directory) {
+        return Ok((ports, None));
+    }
+    let speed = Speed::measure(args.load);
+    if needs_history {
+        println!("Creating a week of sample history ...");
+        let created = history::create(layout, &ports, speed).await;
+        created.context("cannot create the sample history")?;
+    }
+    Ok((ports, Some(history::network_difficulty(speed))))
 }
 
 fn was_killed(error: &ProcessError) -> bool {

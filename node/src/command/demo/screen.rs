@@ -1,259 +1,247 @@
 //! Draws the demo: a screen on a terminal, plain lines elsewhere.
 
-use std::fmt::{Display, Write as _};
 use std::io::{self, IsTerminal, Write};
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool_api::At;
-use raftpool_api::dto::Decimal;
-use raftpool_api::dto::block::Block;
-use raftpool_api::dto::cluster::PublicNode;
-use raftpool_api::dto::miner::{Miner, MinerDetail};
-use raftpool_api::dto::names::BlockState;
-use raftpool_api::dto::node::Node;
-use raftpool_api::dto::pool::PoolAndNode;
+use raftpool_api::dto::cluster::Nodes;
+use raftpool_api::dto::names::Role;
 
-use super::miners::miner_addresses;
-use super::monero::view::MoneroScene;
-use super::pool::Scene;
+use super::frame::{Size, Style, fit, without_styles};
+use super::miners::NAMED_MINERS;
+use super::monero;
+use super::network::BalancerPorts;
+use super::scene::{CoinScene, Scene};
 use super::story::Story;
-use crate::amount::{xel, xel_if_known};
 use crate::output::Output;
-use crate::words::duration;
+use crate::words::counted;
 
-/// How often plain output repeats the sums.
-const SUMMARY_EVERY: Duration = Duration::from_secs(10);
+/// How often plain output repeats the figures.
+const FIGURES_EVERY: Duration = Duration::from_secs(10);
 
-/// Clears the screen and goes to its top left corner (ANSI).
-const CLEAR: &str = "\x1b[H\x1b[2J";
+/// Moves to the top left corner and clears the screen, without adding to the scrollback (ANSI).
+const CLEAR: &str = "\x1b[H\x1b[J";
+
+/// How a visitor reaches the pool. It does not change while the demo runs.
+pub(super) struct Access {
+    pub(super) ports: BalancerPorts,
+    /// The username and password of the sample account.
+    pub(super) account: Option<(String, String)>,
+    /// The username and password of the panel's owner.
+    pub(super) owner: (String, String),
+    pub(super) stratum: Vec<SocketAddr>,
+    pub(super) monero_stratum: Option<Vec<SocketAddr>>,
+    pub(super) has_history: bool,
+}
 
 /// Where and how to draw.
 pub(super) struct Screen {
+    access: Access,
     is_plain: bool,
+    has_colour: bool,
     start: Instant,
-    last_summary: Option<Instant>,
+    last_figures: Option<Instant>,
 }
 
 impl Screen {
-    pub(super) fn new(plain: bool) -> Self {
-        let is_plain = plain || !io::stdout().is_terminal();
+    pub(super) fn new(access: Access, plain: bool) -> Self {
         Self {
-            is_plain,
+            access,
+            is_plain: plain || !io::stdout().is_terminal(),
+            has_colour: std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty()),
             start: Instant::now(),
-            last_summary: None,
+            last_figures: None,
         }
     }
 
-    /// `away` are the nodes that were killed, with the seconds until they come back.
+    /// `away` are the nodes that were killed, with the seconds until they restart.
     pub(super) fn draw(
         &mut self,
         scene: &Scene,
         story: &mut Story,
         away: &[(u64, u64)],
     ) -> io::Result<()> {
-        let mut text = String::new();
-        if self.is_plain {
-            if self.last_summary.is_none() {
-                text = entrances(scene).join("\n") + "\n";
-            }
-            for line in story.take_unprinted() {
-                // Writing to a String cannot fail.
-                let _ = writeln!(text, "{:>5} s  {line}", self.start.elapsed().as_secs());
-            }
-            let is_due = self
-                .last_summary
-                .is_none_or(|last| last.elapsed() >= SUMMARY_EVERY);
-            if is_due {
-                self.last_summary = Some(Instant::now());
-                let monero = scene.monero.as_ref().map(MoneroScene::summary);
-                for line in std::iter::once(summary(scene)).chain(monero) {
-                    let _ = writeln!(text, "{:>5} s  {line}", self.start.elapsed().as_secs());
-                }
-            }
+        let mut status: Vec<_> = scene.coins.iter().map(figures).collect();
+        let unprinted = story.take_unprinted();
+        let text = if self.is_plain {
+            self.plain_lines(unprinted, &status)
         } else {
-            text.push_str(CLEAR);
-            text.push_str(&full(scene, story, away, self.start.elapsed()));
-        }
+            status.insert(0, node_lights(&scene.nodes, away));
+            let frame = frame(&self.access, status, story.lines(), Size::of_terminal());
+            match self.has_colour {
+                true => format!("{CLEAR}{frame}"),
+                false => format!("{CLEAR}{}", without_styles(&frame)),
+            }
+        };
         let mut output = Output;
         output.write_all(text.as_bytes())?;
         output.flush()
     }
+
+    fn plain_lines(&mut self, mut events: Vec<String>, figures: &[String]) -> String {
+        let mut lines = match self.last_figures {
+            None => self.access.lines(),
+            Some(_) => Vec::new(),
+        };
+        let last = self.last_figures;
+        if last.is_none_or(|last| last.elapsed() >= FIGURES_EVERY) {
+            self.last_figures = Some(Instant::now());
+            events.extend_from_slice(figures);
+        }
+        let seconds = self.start.elapsed().as_secs();
+        lines.extend(events.iter().map(|line| format!("{seconds:>5} s  {line}")));
+        lines.iter().map(|it| without_styles(it) + "\n").collect()
+    }
 }
 
-/// Where to go with a browser or a miner. URLs use a host name, because passkeys require one.
-fn entrances(scene: &Scene) -> Vec<String> {
-    let site = format!("http://localhost:{}", scene.balancer.site);
-    let mut lines = vec![format!(
-        "site     {site}/          stays available when any node fails"
-    )];
-    lines.push(match &scene.account {
-        Some(account) => format!(
-            "account  {site}/account   username {}, password {}",
-            account.name, account.password
-        ),
-        None => format!("account  {site}/account   register and track a miner's address"),
+fn frame(access: &Access, status: Vec<String>, events: &[String], size: Size) -> String {
+    let hint = "Run `raftpool demo kill 1` to test failover. Press Ctrl-C to stop.";
+    let mut header = access.lines();
+    header.push(String::new());
+    header.extend(status);
+    header.extend([Style::Dim.apply(hint), String::new()]);
+    fit(header, events, size)
+}
+
+impl Access {
+    /// The most important come first. URLs use a host name, because passkeys require one.
+    fn lines(&self) -> Vec<String> {
+        let url =
+            |port: u16, path: &str| Style::Cyan.apply(&format!("http://localhost:{port}{path}"));
+        let login = |(name, password): &(String, String)| {
+            let [name, password] = [name, password].map(|text| Style::Bold.apply(text));
+            format!("user {name}, password {password}")
+        };
+        let list = |addresses: &[SocketAddr]| {
+            Vec::from_iter(addresses.iter().map(ToString::to_string)).join(", ")
+        };
+        let BalancerPorts { site, panel } = self.ports;
+        let note = match self.has_history {
+            true => "The first week of history and the price are sample data.",
+            false => "The network is simulated.",
+        };
+        let account = self.account.as_ref();
+        let account = account.map_or_else(|| "register to track an address".into(), login);
+        let mut lines = vec![
+            format!("{}   {note}", Style::Bold.apply("Raftpool demo")),
+            row("site", &url(site, "/")),
+            row("account", &format!("{}   {account}", url(site, "/account"))),
+            row(
+                "panel",
+                &format!("{}     {}", url(panel, "/panel"), login(&self.owner)),
+            ),
+            row("stratum", &list(&self.stratum)),
+        ];
+        lines.extend(NAMED_MINERS.map(|(name, address)| row(name, address)));
+        if let Some(stratum) = &self.monero_stratum {
+            lines.extend([
+                row(
+                    monero::NAME,
+                    &url(site, &format!("/coins/{}", monero::NAME)),
+                ),
+                row("stratum", &list(stratum)),
+                row(monero::MINER_NAME, monero::miner_address().as_str()),
+            ]);
+        }
+        lines
+    }
+}
+
+fn row(label: &str, text: &str) -> String {
+    format!("{}{text}", Style::Dim.apply(&format!("{label:<9}")))
+}
+
+fn node_lights(nodes: &Nodes, away: &[(u64, u64)]) -> String {
+    let lights = nodes.items.iter().map(|node| {
+        let restart = away.iter().find(|(id, _)| *id == node.id);
+        let (style, state) = match restart {
+            Some((_, seconds)) => (Style::Red, format!("back in {seconds} s")),
+            None if node.role == Role::Unreachable => (Style::Red, "offline".into()),
+            None if node.role == Role::Leader || node.role == Role::Follower => {
+                (Style::Green, node.role.to_string())
+            }
+            None => (Style::Yellow, node.role.to_string()),
+        };
+        format!("{} {} {state}", style.apply("●"), node.id)
     });
-    if let Some(operator) = &scene.operator {
-        lines.push(format!(
-            "panel    http://localhost:{}/panel     username {}, password {}",
-            scene.balancer.panel, operator.name, operator.password
-        ));
-    }
-    lines.push(format!("stratum  {}", scene.stratum.join(", ")));
-    let miners = miner_addresses().into_iter();
-    lines.extend(miners.map(|(name, address)| format!("{name:<9}{address}")));
-    if let Some(monero) = &scene.monero {
-        lines.extend(monero.entrances(&site));
-    }
-    lines
+    row("nodes", &Vec::from_iter(lights).join("   "))
 }
 
-/// The sums on one line.
-fn summary(scene: &Scene) -> String {
-    let PoolAndNode { pool, node, .. } = &scene.pool.value;
-    let (totals, accounts) = (&pool.totals, &pool.accounts);
-    format!(
-        "height {}, base fee {}, {} H/s, {} shares, blocks {} found / {} maturing / {} settled, balances {} XEL, paid {} XEL",
-        shown(node.template.as_ref().map(|template| template.height)),
-        base_fee(scene.base_fee_atomic),
+fn figures(coin: &CoinScene) -> String {
+    let (pool, currency) = (&coin.pool.pool, coin.currency);
+    let paid_atomic = pool.accounts.paid_atomic.0;
+    let hundredth_atomic = u128::from(currency.one_atomic() / 100).max(1);
+    let paid = currency.amount(paid_atomic - paid_atomic % hundredth_atomic);
+    let text = format!(
+        "{} H/s   {}   {}   {paid} paid",
         pool.hashrate,
-        totals.shares,
-        totals.blocks,
-        totals.blocks_maturing,
-        totals.blocks_settled,
-        xel(accounts.balances_atomic),
-        xel(accounts.paid_atomic),
-    )
+        counted(coin.pool.active.workers, "worker"),
+        counted(pool.totals.blocks, "block"),
+    );
+    row(coin.name, &Style::Bold.apply(&text))
 }
 
-fn full(scene: &Scene, story: &Story, away: &[(u64, u64)], elapsed: Duration) -> String {
-    let mut lines = vec![format!(
-        "Raftpool demo, running for {}   press Ctrl-C to stop",
-        duration(elapsed.as_secs() * 1_000)
-    )];
-    lines.extend(entrances(scene));
-    lines.push(String::new());
-    lines.extend(pool_lines(&scene.pool, scene.base_fee_atomic));
-    lines.push(String::new());
-    lines.extend(node_lines(scene, away));
-    lines.push(String::new());
-    lines.push(format!(
-        "{:<8}{:>9}{:>8}{:>17}{:>17}{:>17}",
-        "miner", "shares", "H/s", "balance XEL", "in flight XEL", "paid XEL"
-    ));
-    let miners = scene.miners.iter();
-    lines.extend(miners.map(|(name, miner)| miner_line(name, miner.as_ref())));
-    lines.push(String::new());
-    let maturing = scene.blocks.iter();
-    let maturing = maturing.filter(|block| block.status == BlockState::Maturing);
-    lines.extend(maturing.map(|block| maturity(block, &scene.pool.value.node)));
-    if let Some(monero) = &scene.monero {
-        lines.push(String::new());
-        lines.extend(monero.lines());
-        lines.push(String::new());
+#[cfg(test)]
+mod tests {
+    use super::super::new_password;
+    use super::*;
+
+    /// The longest header: two coins and five-digit ports.
+    fn access(password: &str) -> Access {
+        let stratum = vec![SocketAddr::from(([127, 0, 0, 1], 65_535)); 3];
+        Access {
+            ports: BalancerPorts {
+                site: 65_534,
+                panel: 65_533,
+            },
+            account: Some(("demo".into(), password.into())),
+            owner: ("admin".into(), password.into()),
+            monero_stratum: Some(stratum.clone()),
+            stratum,
+            has_history: true,
+        }
     }
-    lines.extend(story.lines().iter().map(|told| format!("  {told}")));
-    lines.join("\n") + "\n"
-}
 
-/// The network, the shares and the blocks.
-fn pool_lines(answer: &At<PoolAndNode>, base_fee_atomic: Option<u64>) -> [String; 3] {
-    let PoolAndNode { pool, node, .. } = &answer.value;
-    let (totals, template) = (&pool.totals, node.template.as_ref());
-    [
-        format!(
-            "network  height {}, difficulty {}, base fee {}, stable after {} blocks",
-            shown(template.map(|template| template.height)),
-            shown(template.map(|template| &template.network_difficulty)),
-            base_fee(base_fee_atomic),
-            node.stability_heights,
-        ),
-        format!(
-            "pool     {} H/s, {} shares accepted, {} rejected, log index {}",
-            pool.hashrate,
-            totals.shares,
-            totals.rejects.values().sum::<u64>(),
-            answer.index,
-        ),
-        format!(
-            "blocks   {} found, {} maturing, {} settled, {} orphaned; round effort {}",
-            totals.blocks,
-            totals.blocks_maturing,
-            totals.blocks_settled,
-            totals.blocks_orphaned,
-            pool.round_effort,
-        ),
-    ]
-}
+    /// The rows that a terminal with 80 columns shows, up to that of the cursor.
+    fn rows(access: &Access, events: &[String]) -> Vec<String> {
+        let status = vec!["status".to_owned(); 3];
+        let text = without_styles(&frame(access, status, events, Size::STANDARD));
+        let wrap = |line: &str| match line.as_bytes() {
+            [] => vec![String::new()],
+            bytes => Vec::from_iter(
+                bytes
+                    .chunks(80)
+                    .map(|it| String::from_utf8_lossy(it).into()),
+            ),
+        };
+        text.split('\n').flat_map(wrap).collect()
+    }
 
-/// A table of the nodes, who comes back when, and how to kill one.
-fn node_lines(scene: &Scene, away: &[(u64, u64)]) -> Vec<String> {
-    let mut lines = vec![format!(
-        "{:<6}{:<13}{:>6}{:>10}{:>6}{:>8}{:>10}{:>9}",
-        "node", "role", "pid", "applied", "lag", "miners", "shares/s", "height"
-    )];
-    let nodes = scene.nodes.items.iter();
-    lines.extend(nodes.map(|node| node_line(node, scene)));
-    let back = |(node, seconds): &(u64, u64)| {
-        format!("node {node} restarts in {}", duration(seconds * 1_000))
-    };
-    lines.extend(away.iter().map(back));
-    lines
-        .push("to test failover, run `raftpool demo kill 1` and watch the shares and roles".into());
-    lines
-}
+    #[test]
+    fn the_urls_and_logins_stay_on_a_standard_terminal_whatever_happens() {
+        let password = new_password();
+        let (access, mut events) = (access(&password), Vec::new());
+        let top = [
+            "Raftpool demo   The first week of history and the price are sample data.".to_owned(),
+            "site     http://localhost:65534/".to_owned(),
+            format!("account  http://localhost:65534/account   user demo, password {password}"),
+            format!("panel    http://localhost:65533/panel     user admin, password {password}"),
+        ];
+        for length in [0, 30, 80, 81, 200, 500, 3_000].repeat(5) {
+            let newest = format!("event {} ", events.len());
+            events.push(newest.clone() + &"x".repeat(length));
+            let rows = rows(&access, &events);
+            assert!(rows.len() <= 24, "{rows:#?}");
+            assert_eq!(rows[..4], top);
+            assert!(rows.iter().any(|row| row.starts_with(&newest)), "{rows:#?}");
+        }
+    }
 
-fn node_line(node: &PublicNode, scene: &Scene) -> String {
-    let process_id = scene.process_ids.get(&node.id).map(ToString::to_string);
-    format!(
-        "{:<6}{:<13}{:>6}{:>10}{:>6}{:>8}{:>10}{:>9}",
-        node.id,
-        node.role,
-        process_id.unwrap_or_else(|| "-".into()),
-        shown(node.applied_index),
-        shown(node.lag),
-        shown(node.connections),
-        shown(node.shares_per_second.as_ref()),
-        shown(node.daemon_height),
-    )
-}
-
-/// A miner without a share yet is known to nobody.
-fn miner_line(name: &str, known: Option<&MinerDetail>) -> String {
-    let amount = |of: fn(&Miner) -> Decimal| xel_if_known(known.map(|known| of(&known.miner)));
-    format!(
-        "{name:<8}{:>9}{:>8}{:>17}{:>17}{:>17}",
-        shown(known.map(|known| known.miner.shares)),
-        shown(known.map(|known| known.workers.hashrate)),
-        amount(|miner| miner.balance_atomic),
-        amount(|miner| miner.in_flight_atomic),
-        amount(|miner| miner.paid_atomic),
-    )
-}
-
-/// A bar from found to stable.
-pub(super) fn maturity(block: &Block, node: &Node) -> String {
-    const WIDTH: u64 = 24;
-    let next = node.template.as_ref().map_or(0, |template| template.height);
-    let depth = node.stability_heights.max(1);
-    let passed = next.saturating_sub(block.height + 1).min(depth);
-    let filled = usize::try_from(passed * WIDTH / depth).unwrap_or(0);
-    format!(
-        "block {:<4} maturing [{}{}] {passed}/{depth}",
-        block.number,
-        "#".repeat(filled),
-        ".".repeat(WIDTH as usize - filled),
-    )
-}
-
-fn base_fee(per_kib_atomic: Option<u64>) -> String {
-    format!(
-        "{} XEL/KiB",
-        xel_if_known(per_kib_atomic.map(Decimal::from))
-    )
-}
-
-/// A value, or nothing where there is none.
-pub(super) fn shown(value: Option<impl Display>) -> String {
-    value.map_or_else(String::new, |value| value.to_string())
+    #[test]
+    fn the_longer_passwords_of_an_earlier_release_leave_room_for_four_events() {
+        let events = vec!["event".to_owned(); 30];
+        let rows = rows(&access(&"p".repeat(27)), &events);
+        assert_eq!(rows.len(), 24);
+        assert_eq!(rows.iter().filter(|row| *row == "event").count(), 4);
+    }
 }

@@ -3,21 +3,18 @@
 use std::collections::HashMap;
 use std::fmt::Display;
 
-use raftpool_api::dto::Decimal;
 use raftpool_api::dto::block::Block;
 use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::names::{BlockState, PayoutStage, Role};
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::word::Word;
-use raftpool_ledger::coin::{CoinParams, Currency};
+use raftpool_ledger::coin::Currency;
 
-use super::miners::MINERS;
+use super::frame::EVENT_ROWS_MAX;
+use super::miners::NAMED_MINERS;
 use super::monero;
-use super::pool::Scene;
+use super::scene::{CoinScene, Scene};
 use crate::words::counted;
-
-/// How many lines the screen has room for.
-const LINES_KEPT: usize = 12;
 
 /// Follows the scenes and tells what changed.
 #[derive(Default)]
@@ -28,8 +25,7 @@ pub(super) struct Story {
     unprinted: Vec<String>,
     /// Status of each block and payout as it was told.
     told: HashMap<String, String>,
-    shares_told: bool,
-    /// By the prefix of each coin's lines.
+    /// By coin.
     payouts_confirmed: HashMap<&'static str, u64>,
     is_first_scene_over: bool,
 }
@@ -37,48 +33,28 @@ pub(super) struct Story {
 impl Story {
     /// Compares the scene with what was told before.
     pub(super) fn follow(&mut self, scene: &Scene) {
-        if !self.shares_told && scene.pool.value.pool.totals.shares > 0 {
-            self.shares_told = true;
-            self.tell("first share accepted and stored on disk in the replicated log".into());
-        }
         self.follow_nodes(&scene.nodes);
-        let currency = CoinParams::DEFAULT.currency;
-        self.follow_coin("", currency, &scene.blocks, &scene.payouts);
-        if let Some(coin) = &scene.monero {
-            let currency = monero::view::currency();
-            self.follow_coin("Monero ", currency, &coin.blocks, &coin.payouts);
-        }
-        if !self.is_first_scene_over {
-            self.is_first_scene_over = true;
-            let blocks = scene.pool.value.pool.totals.blocks;
-            self.tell(match blocks {
-                0 => "started a new pool on a new network".into(),
-                _ => {
-                    format!(
-                        "resumed the pool with {} found so far",
-                        counted(blocks, "block")
-                    )
-                }
-            });
-        }
+        scene.coins.iter().for_each(|coin| self.follow_coin(coin));
+        self.is_first_scene_over = true;
     }
 
     /// Adds a line as the newest.
     pub(super) fn add(&mut self, line: String) {
         self.unprinted.push(line.clone());
         self.lines.push(line);
-        let surplus = self.lines.len().saturating_sub(4 * LINES_KEPT);
+        let surplus = self.lines.len().saturating_sub(EVENT_ROWS_MAX);
         self.lines.drain(..surplus);
     }
 
-    /// Payouts that were confirmed since the demo was started, for the coin with the fewest.
-    pub(super) fn payouts_confirmed(&self) -> u64 {
-        self.payouts_confirmed.values().copied().min().unwrap_or(0)
+    /// Whether each of `coins` coins has had `wanted` payouts confirmed since the demo was started.
+    pub(super) fn has_payouts(&self, wanted: u64, coins: usize) -> bool {
+        let confirmed = self.payouts_confirmed.values();
+        confirmed.filter(|count| **count >= wanted).count() == coins
     }
 
     /// The newest lines, oldest first.
     pub(super) fn lines(&self) -> &[String] {
-        &self.lines[self.lines.len().saturating_sub(LINES_KEPT)..]
+        &self.lines
     }
 
     /// Takes the lines that were not taken yet.
@@ -86,29 +62,24 @@ impl Story {
         std::mem::take(&mut self.unprinted)
     }
 
-    fn follow_coin(
-        &mut self,
-        prefix: &'static str,
-        currency: Currency,
-        blocks: &[Block],
-        payouts: &[PayoutSummary],
-    ) {
-        for block in blocks.iter().rev() {
-            let id = format!("{prefix}{}", block.number);
+    fn follow_coin(&mut self, coin: &CoinScene) {
+        let CoinScene { name, currency, .. } = *coin;
+        for block in coin.blocks.iter().rev() {
+            let id = format!("{name} {}", block.number);
             if self.is_news("block", id, block.status.as_str()) {
-                self.tell(format!("{prefix}{}", block_line(block, currency)));
+                self.tell(format!("{name} {}", block_line(block, currency)));
             }
         }
         let mut confirmed = 0;
-        for payout in payouts.iter().rev() {
-            let id = format!("{prefix}{}", payout.id);
+        for payout in coin.payouts.iter().rev() {
+            let id = format!("{name} {}", payout.id);
             if self.is_news("payout", id, payout.status.as_str()) {
                 let is_confirmed = payout.status == PayoutStage::Confirmed;
                 confirmed += u64::from(is_confirmed && self.is_first_scene_over);
-                self.tell(format!("{prefix}{}", payout_line(payout, currency)));
+                self.tell(format!("{name} {}", payout_line(payout, currency)));
             }
         }
-        *self.payouts_confirmed.entry(prefix).or_default() += confirmed;
+        *self.payouts_confirmed.entry(name).or_default() += confirmed;
     }
 
     fn follow_nodes(&mut self, nodes: &Nodes) {
@@ -149,64 +120,41 @@ impl Story {
 }
 
 fn block_line(block: &Block, currency: Currency) -> String {
-    let number = block.number;
-    match block.status {
-        Word::Known(BlockState::Settled) => format!(
-            "block {number} settled: {}, including a pool fee of {}",
-            amount(block.amount_atomic, currency),
-            amount(block.fee_atomic, currency)
-        ),
-        Word::Known(BlockState::Orphaned) => {
-            let reason = block.orphan_reason.as_deref().unwrap_or_default();
-            format!("block {number} orphaned: {reason}")
+    let height = block.height;
+    match (&block.status, block.amount_atomic) {
+        (Word::Known(BlockState::Settled), Some(amount)) => {
+            format!("block {height} credited: {}", currency.amount(amount.0))
         }
-        _ => format!(
-            "block {number} found by {} at height {}: {}, weights frozen",
-            name_of(block.miner.as_deref().unwrap_or_default()),
-            block.height,
-            short(&block.hash.to_string())
-        ),
+        (Word::Known(BlockState::Orphaned), _) => format!("block {height} orphaned"),
+        _ => {
+            let finder = name_of(block.miner.as_deref().unwrap_or_default());
+            format!("block {height} found by {finder}")
+        }
     }
 }
 
 fn payout_line(payout: &PayoutSummary, currency: Currency) -> String {
     let (id, payees) = (payout.id, counted(payout.payees, "miner"));
+    let amount = currency.amount(payout.transfer_atomic.0);
     match payout.status {
-        Word::Known(PayoutStage::Signed) => {
-            format!("payout {id} signed and stored, now being sent")
-        }
+        Word::Known(PayoutStage::Signed) => format!("payout {id} is being sent"),
         Word::Known(PayoutStage::Confirmed) => {
-            let hash = payout.tx_hash.map(|hash| hash.to_string());
-            format!(
-                "payout {id} confirmed: {} to {payees}, transaction {}",
-                amount(Some(payout.transfer_atomic), currency),
-                hash.unwrap_or_default()
-            )
+            format!("payout {id} confirmed: {amount} to {payees}")
         }
         Word::Known(PayoutStage::Released) => {
             let reason = payout.release_reason.as_deref().unwrap_or_default();
             format!("payout {id} cancelled: {reason}")
         }
-        _ => format!(
-            "payout {id} reserved: {} for {payees}",
-            amount(Some(payout.debit_atomic), currency)
-        ),
+        _ => format!("payout {id} reserved for {payees}"),
     }
-}
-
-fn amount(atomic: Option<Decimal>, currency: Currency) -> String {
-    let number = atomic.map_or_else(|| "?".to_owned(), |it| currency.amount(it.0).fixed());
-    format!("{number} {}", currency.symbol())
 }
 
 fn name_of(address: &str) -> String {
     if address == monero::miner_address().as_str() {
         return monero::MINER_NAME.to_owned();
     }
-    let known = MINERS.iter().find(|(_, known, _)| *known == address);
-    known.map_or_else(|| short(address), |(name, _, _)| (*name).to_owned())
-}
-
-fn short(text: &str) -> String {
-    text.chars().take(12).chain("...".chars()).collect()
+    match NAMED_MINERS.iter().find(|(_, known)| *known == address) {
+        Some((name, _)) => (*name).to_owned(),
+        None => address.chars().take(12).chain("...".chars()).collect(),
+    }
 }

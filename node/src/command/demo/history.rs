@@ -1,0 +1,102 @@
+//! A week of sample history for a new pool.
+//!
+//! Before any process starts, the demo runs the simulated network and node 1's log itself, on a clock
+//! that begins a week ago. Shares are generated. Blocks and payouts happen on the chain and reach the
+//! ledger as ordinary commands, so the nodes resume a pool that agrees with its chain and wallet.
+
+mod recorder;
+mod schedule;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::Context;
+use raftpool_devnet::{Devnet, DevnetConfig, DifficultyRule};
+use raftpool_raft::RaftNode;
+
+use super::miners::Speed;
+use super::network::{Layout, NODES, NodePorts, Shared, write};
+use crate::config::{Config, environment};
+use crate::process::DevnetAddresses;
+use crate::system::now_ms;
+use recorder::{Recorder, SimulatedClock};
+use schedule::Schedule;
+
+pub(super) use schedule::network_difficulty;
+
+/// The file in the demo's directory that marks a pool with history.
+pub(super) const FILE: &str = "history";
+const STARTED: &str = "started\n";
+const COMPLETE: &str = "complete\n";
+
+/// Whether the pool in this directory has a sample history.
+pub(super) fn exists(directory: &Path) -> bool {
+    has_state(directory, COMPLETE)
+}
+
+/// Whether an earlier run ended while it created the history. Its chain may lag behind its ledger.
+pub(super) fn was_interrupted(directory: &Path) -> bool {
+    has_state(directory, STARTED)
+}
+
+fn has_state(directory: &Path, state: &str) -> bool {
+    std::fs::read_to_string(directory.join(FILE)).is_ok_and(|text| text == state)
+}
+
+/// Creates the chain and node 1's ledger in a new directory.
+pub(super) async fn create(
+    layout: &Layout,
+    ports: &[NodePorts],
+    speed: Speed,
+) -> anyhow::Result<()> {
+    write(&layout.history_file(), STARTED)?;
+    let schedule = Schedule::new(speed, now_ms());
+    let clock = Arc::new(SimulatedClock::new(schedule.start_ms()));
+    let network = DevnetConfig {
+        difficulty: DifficultyRule::Fixed(network_difficulty(speed).into()),
+        state_file: Some(layout.network_state_file()),
+        ..DevnetConfig::new(clock.for_devnet(), rand::random())
+    };
+    let devnet = Devnet::start(network.clone()).await?;
+    let shared = Shared {
+        network: &DevnetAddresses::of(&devnet),
+        site_port: ports[0].api,
+        mail_port: None,
+        has_incentives: true,
+        has_history: true,
+        monero: None,
+        gateways: String::new(),
+    };
+    layout.configure(&shared, ports)?;
+    let config = Config::load(&layout.config(NODES[0]), environment()?)?;
+    // After a fatal error, the next proposal fails with the reason.
+    let mut raft = crate::node::raft_config(&config, Arc::new(|_| {}))?;
+    raft.clock = Some(clock.clone());
+    let raft = RaftNode::start(raft).await?;
+    let recorded = async {
+        let recorder = Recorder::new(raft.clone(), &devnet, &network, clock)?;
+        recorder.run(config.raw.ledger_settings()?, schedule).await
+    };
+    let recorded = recorded.await;
+    raft.shutdown().await;
+    recorded?;
+    let saved = devnet.shutdown().await;
+    saved.context("cannot save the network state")?;
+    write(&layout.history_file(), COMPLETE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_history_that_was_started_but_not_completed_does_not_count() {
+        let directory = tempfile::tempdir().unwrap();
+        let state = || (was_interrupted(directory.path()), exists(directory.path()));
+        assert_eq!(state(), (false, false));
+        write(&directory.path().join(FILE), STARTED).unwrap();
+        assert_eq!(state(), (true, false));
+        write(&directory.path().join(FILE), COMPLETE).unwrap();
+        assert_eq!(state(), (false, true));
+    }
+}

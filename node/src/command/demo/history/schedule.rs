@@ -1,0 +1,178 @@
+//! When the sample workers submitted how much work, and when they found blocks.
+
+use std::f64::consts::TAU;
+
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{Rng, SeedableRng};
+
+use crate::command::demo::miners::{SAMPLE_WORKERS, Speed, Worker};
+
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+const DAY_MS: u64 = 24 * HOUR_MS;
+const WEEK_MS: u64 = 7 * DAY_MS;
+
+/// The average time between the pool's blocks at its final hashrate. The running demo keeps it, so that
+/// estimated earnings agree with those of the last day.
+const BLOCK_INTERVAL_MS: u64 = 10 * MINUTE_MS;
+/// Each block costs three commands when the demo starts, so the days before the last have a higher
+/// difficulty, by this part of the final one per day.
+const DIFFICULTY_STEP: f64 = 0.4;
+/// Every demo has the same luck, so that each payout has blocks to pay.
+const LUCK_SEED: u64 = 7;
+
+/// The network difficulty at which the online workers find blocks at the intended interval.
+pub(in crate::command::demo) fn network_difficulty(speed: Speed) -> u64 {
+    let online = SAMPLE_WORKERS.iter().filter(|worker| worker.is_online());
+    let hashrate: f64 = online.map(|worker| speed.of(worker)).sum();
+    (hashrate * BLOCK_INTERVAL_MS as f64 / 1_000.0).ceil() as u64
+}
+
+/// The work since the previous batch.
+pub(super) struct Batch {
+    pub(super) time_ms: u64,
+    pub(super) network_difficulty: u64,
+    pub(super) work: Vec<(&'static Worker, u64)>,
+    /// The worker that found a block at the end of it, if any did.
+    pub(super) finder: Option<&'static Worker>,
+}
+
+/// The batches of one week, oldest first.
+pub(super) struct Schedule {
+    speed: Speed,
+    time_ms: u64,
+    end_ms: u64,
+    /// The work that remains until the next block, as a multiple of the network difficulty.
+    round_effort: f64,
+    /// Only for the efforts of rounds, which must not depend on the time of day.
+    luck: StdRng,
+    random: StdRng,
+}
+
+impl Schedule {
+    pub(super) fn new(speed: Speed, end_ms: u64) -> Self {
+        let mut schedule = Self {
+            speed,
+            time_ms: end_ms - WEEK_MS,
+            end_ms,
+            round_effort: 0.0,
+            luck: StdRng::seed_from_u64(LUCK_SEED),
+            random: StdRng::seed_from_u64(end_ms),
+        };
+        schedule.start_round();
+        schedule
+    }
+
+    pub(super) fn start_ms(&self) -> u64 {
+        self.end_ms - WEEK_MS
+    }
+
+    fn start_round(&mut self) {
+        self.round_effort = -self.luck.random_range(0.001..0.99_f64).ln();
+    }
+
+    fn difficulty(&self) -> f64 {
+        let days = (self.end_ms - self.time_ms).saturating_sub(DAY_MS) as f64 / DAY_MS as f64;
+        network_difficulty(self.speed) as f64 * (1.0 + DIFFICULTY_STEP * days)
+    }
+
+    /// The end of the shortest interval that the ledger still keeps for this time when the week is over.
+    fn interval_end_ms(&self) -> u64 {
+        let length_ms = match self.end_ms - self.time_ms {
+            age_ms if age_ms <= 22 * MINUTE_MS => MINUTE_MS,
+            age_ms if age_ms <= DAY_MS + 2 * HOUR_MS => 10 * MINUTE_MS,
+            _ => HOUR_MS,
+        };
+        let end_ms = (self.time_ms + 1).next_multiple_of(length_ms);
+        end_ms.min(self.end_ms)
+    }
+
+    /// The hashes per millisecond of each active worker, with a daily cycle and some noise.
+    fn rates(&mut self) -> Vec<(&'static Worker, f64)> {
+        let age_ms = self.end_ms - self.time_ms;
+        let cycle = 1.0 + 0.07 * (TAU * age_ms as f64 / DAY_MS as f64).sin();
+        let is_active = |worker: &&Worker| {
+            worker.offline_hours * HOUR_MS < age_ms && age_ms <= worker.age_hours * HOUR_MS
+        };
+        let rate = |worker| {
+            let noise = self.random.random_range(0.88..1.12);
+            (worker, self.speed.of(worker) * cycle * noise / 1_000.0)
+        };
+        SAMPLE_WORKERS.iter().filter(is_active).map(rate).collect()
+    }
+}
+
+impl Iterator for Schedule {
+    type Item = Batch;
+
+    fn next(&mut self) -> Option<Batch> {
+        if self.time_ms >= self.end_ms {
+            return None;
+        }
+        let (rates, difficulty) = (self.rates(), self.difficulty());
+        let total_rate: f64 = rates.iter().map(|(_, rate)| rate).sum();
+        let until_block_ms = ((self.round_effort * difficulty / total_rate) as u64).max(1);
+        let length_ms = until_block_ms.min(self.interval_end_ms() - self.time_ms);
+        self.time_ms += length_ms;
+        self.round_effort -= total_rate * length_ms as f64 / difficulty;
+        let mut finder = None;
+        if length_ms == until_block_ms {
+            let chosen = rates.choose_weighted(&mut self.random, |(_, rate)| *rate);
+            finder = chosen.ok().map(|(worker, _)| *worker);
+            self.start_round();
+        }
+        let work = |(worker, rate): (_, f64)| (worker, (rate * length_ms as f64).ceil() as u64);
+        Some(Batch {
+            // The last millisecond of the interval, so that the work is counted in it.
+            time_ms: self.time_ms - 1,
+            network_difficulty: difficulty as u64,
+            work: rates.into_iter().map(work).collect(),
+            finder,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const END_MS: u64 = 1_800_000_123_456;
+
+    fn week(hashes_per_second: f64, load: u8) -> Vec<Batch> {
+        let speed = Speed {
+            hashes_per_second,
+            load,
+        };
+        Schedule::new(speed, END_MS).collect()
+    }
+
+    #[test]
+    fn the_week_has_a_few_hundred_blocks_on_any_machine() {
+        for (hashes_per_second, load) in [(2.0, 1), (400.0, 40), (50_000.0, 100)] {
+            let batches = week(hashes_per_second, load);
+            let blocks = batches.iter().filter(|it| it.finder.is_some()).count();
+            assert!((300..500).contains(&blocks), "{blocks}");
+            assert!(batches.len() < 900, "{}", batches.len());
+            let first_hours = batches
+                .iter()
+                .take_while(|it| it.time_ms < END_MS - WEEK_MS + 22 * HOUR_MS);
+            let early_blocks = first_hours.filter(|it| it.finder.is_some()).count();
+            assert!(
+                early_blocks >= 8,
+                "none of {early_blocks} is stable at the first payout"
+            );
+            assert!(batches.is_sorted_by_key(|batch| batch.time_ms));
+        }
+    }
+
+    #[test]
+    fn the_week_ends_at_the_hashrate_of_the_online_workers() {
+        let batches = week(1_000.0, 40);
+        let recent = batches.iter().filter(|it| it.time_ms >= END_MS - HOUR_MS);
+        let work: Vec<_> = recent.flat_map(|batch| &batch.work).collect();
+        assert!(work.iter().all(|(worker, _)| worker.is_online()));
+        let hashrate = work.iter().map(|(_, work)| work).sum::<u64>() / 3_600;
+        assert!((1_100..1_450).contains(&hashrate), "{hashrate}");
+    }
+}
