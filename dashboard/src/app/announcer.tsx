@@ -1,6 +1,6 @@
 import { announcement } from "@/api/live";
 import { useStore } from "@/api/store";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { connection } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 
@@ -13,7 +13,7 @@ export function Announcer() {
   }
   if (news?.kind === "payout" && news.payout.status === "confirmed") {
     const { transfer_atomic, payees } = news.payout;
-    words = connection.payoutSent(formatAmount(transfer_atomic, { digits: 4 }), payees);
+    words = connection.payoutSent(formatShortAmount(transfer_atomic), payees);
   }
   return (
     <div aria-live="polite" className="sr-only">

@@ -84,7 +84,7 @@ test("a coin is not shown with another's units when the list cannot be read", as
 test("amounts are exact at 12 decimals", async () => {
   selectCoin(DOZEN, await loadAdapter(DOZEN.name));
   expect(formatAmount("18446744073709551615", { locale: "en" })).toBe("18,446,744.073709551615");
-  expect(formatAmount("1", { digits: 4, locale: "en" })).toBe("0.000000000001");
+  expect(formatAmount("1", { locale: "en" })).toBe("0.000000000001");
   expect(parseAmount("9007,199254740993 dzn ")).toBe(9_007_199_254_740_993n);
   expect(plainAmount(9_007_199_254_740_993n)).toBe("9007.199254740993");
   expect(parseAmount("0.0000000000001")).toBeNull();

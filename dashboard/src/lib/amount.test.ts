@@ -1,26 +1,34 @@
 import { expect, test } from "vitest";
-import { formatAmount, parseAmount, parseAtomic, plainAmount } from "./amount";
+import { formatAmount, formatShortAmount, parseAmount, parseAtomic, plainAmount } from "./amount";
 
-const shown = (atomic: string, digits?: number) =>
-  formatAmount(atomic, digits === undefined ? { locale: "en" } : { digits, locale: "en" });
+const shown = (atomic: string) => formatAmount(atomic, { locale: "en" });
+const short = (atomic: string) => formatShortAmount(atomic, { locale: "en" });
 
 test("amounts keep every atomic unit beyond what a float can hold", () => {
   expect(shown("1840000000000001")).toBe("18,400,000.00000001");
   expect(shown("9007199254740993")).toBe("90,071,992.54740993");
 });
 
-test("amounts are cut and not rounded up", () => {
-  expect(shown("199999999", 4)).toBe("1.9999");
+test("a short amount has four significant digits and at least two decimals", () => {
+  expect(short("123456789012")).toBe("1,234.56");
+  expect(short("36601540000")).toBe("366.01");
+  expect(short("22734070")).toBe("0.2273");
+  expect(short("43219")).toBe("0.0004321");
+  expect(short("10000000")).toBe("0.10");
+});
+
+test("a short amount is cut towards zero", () => {
+  expect(short("199999999")).toBe("1.999");
+  expect(short("-199999999")).toBe("−1.999");
 });
 
 test("something never looks like nothing", () => {
-  expect(shown("1", 4)).toBe("0.00000001");
-  expect(shown("0", 4)).toBe("0.0000");
-  expect(shown("0")).toBe("0.00");
+  expect(short("1")).toBe("0.00000001");
+  expect(short("0")).toBe("0.00");
 });
 
 test("the decimal separator is that of the reader", () => {
-  expect(formatAmount("123456789012", { locale: "de", digits: 4 })).toBe("1.234,5678");
+  expect(formatShortAmount("123456789012", { locale: "de" })).toBe("1.234,56");
 });
 
 test("what is no number is not shown as zero", () => {

@@ -5,6 +5,8 @@ import { type Coin, coin } from "./coin";
 import { LOCALE } from "./locale";
 import { typedNumber } from "./typed";
 
+const SIGNIFICANT_DIGITS = 4;
+
 export function atomicPerCoin(decimals = coin.decimals): bigint {
   return 10n ** BigInt(decimals);
 }
@@ -26,28 +28,39 @@ export function parseAtomic(text: string | number | null | undefined): bigint | 
 }
 
 /**
- * An amount in coins for people: cut to exactly `digits` decimals, so that columns align, or with as
- * many as it has. An amount that would be cut to zero shows all its digits, so that something never
- * looks like nothing. `of` is for an amount of another coin than the page's.
+ * An exact amount in coins, for settings and for what must add up. `isPadded` keeps trailing zeros,
+ * so that columns align. `of` is for an amount of another coin than the page's.
  */
 export function formatAmount(
   atomic: string | bigint | null | undefined,
-  options: { digits?: number; locale?: string; of?: Coin } = {},
+  options: { isPadded?: boolean; locale?: string; of?: Coin } = {},
 ): string {
   const value = typeof atomic === "bigint" ? atomic : parseAtomic(atomic);
   if (value === null) return "–";
   const { decimals } = options.of ?? coin;
   const one = atomicPerCoin(decimals);
-  const digits = Math.min(options.digits ?? decimals, decimals);
   const { locale = LOCALE } = options;
   const sign = value < 0n ? "−" : "";
   const size = value < 0n ? -value : value;
   const whole = new Intl.NumberFormat(locale).format(size / one);
   const fraction = (size % one).toString().padStart(decimals, "0");
-  let shown = fraction.slice(0, digits);
-  if (size > 0n && size < one && /^0*$/.test(shown)) shown = fraction;
-  if (options.digits === undefined) shown = shown.replace(/0+$/, "").padEnd(2, "0");
-  return sign + whole + (shown === "" ? "" : decimalSeparator(locale) + shown);
+  const shown = options.isPadded ? fraction : fraction.replace(/0+$/, "").padEnd(2, "0");
+  return sign + whole + decimalSeparator(locale) + shown;
+}
+
+/**
+ * An amount for figures and lists: four significant digits and at least two decimals. It is cut,
+ * because rounding up would promise more than is paid.
+ */
+export function formatShortAmount(
+  atomic: string | bigint | null | undefined,
+  options: { locale?: string; of?: Coin } = {},
+): string {
+  const value = typeof atomic === "bigint" ? atomic : parseAtomic(atomic);
+  if (value === null) return "–";
+  const length = (value < 0n ? -value : value).toString().length;
+  const dropped = Math.min(length - SIGNIFICANT_DIGITS, (options.of ?? coin).decimals - 2);
+  return formatAmount(value - (value % 10n ** BigInt(Math.max(dropped, 0))), options);
 }
 
 /**

@@ -6,7 +6,7 @@ import {
   incentivesQuery,
   type PastBonus,
 } from "@/api/incentives";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { describeBonus } from "@/lib/bonus";
 import { coin } from "@/lib/coin";
 import { bonus as words } from "@/lib/messages/incentives";
@@ -75,7 +75,7 @@ function Coming({ rules, first_day, last_day, ends_at_ms, pot_atomic, mark_work 
         <Stat
           size="lg"
           label={words.pot}
-          value={formatAmount(pot_atomic, { digits: 4 })}
+          value={formatShortAmount(pot_atomic)}
           unit={coin.symbol}
         />
         <Stat size="lg" label={words.left} value={formatDuration(left_ms)} />

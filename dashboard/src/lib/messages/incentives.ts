@@ -56,6 +56,7 @@ export const bonus = {
   intro:
     "The bonus pool is distributed in proportion to work. There is no ranking, so splitting your hashrate across addresses gives no advantage.",
   names: { week: "Weekly bonus", month: "Monthly bonus" },
+  line: (name: string, pot: string, when: string) => `${name}: ${pot}, ${when}`,
   sharedIn: (left: string) => `paid in ${left}`,
   endsIn: (left: string) => `period ends in ${left}`,
   due: "period ended",
@@ -120,7 +121,6 @@ export const referral = {
   howItWorks: (code: string) =>
     `Your link opens the start page with ref=${code} in the miner’s password. The code applies at the first share of an address that is new to this pool, including exchange addresses. A miner who has already started must prove ownership of the address to apply it.`,
   proveFirst: "Prove ownership of an address, then apply the code.",
-  proveAndBind: "Prove ownership and apply the code",
   toBind: "Apply it to your address",
   noneToBind: "None of this account’s addresses is still eligible for a referral code.",
   decline: "Discard code",

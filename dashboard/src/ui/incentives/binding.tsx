@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { OwnReferral } from "@/api/incentives";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
 import { referral as words } from "@/lib/messages/incentives";
 import { formatDay, formatMoment } from "@/lib/time";
@@ -10,7 +10,7 @@ import { Form } from "../form";
 /** What came of a referral, for the one who was referred. */
 export function describeBinding(binding: NonNullable<OwnReferral["binding"]>): string {
   const say = binding.ends_at_ms > poolNow() ? words.bound : words.wasBound;
-  return say(formatDay(binding.last_day), formatAmount(binding.commission_atomic));
+  return say(formatDay(binding.last_day), formatShortAmount(binding.commission_atomic));
 }
 
 /** Takes a code as it is typed or pasted; the node reads it, and says what is wrong with it. */

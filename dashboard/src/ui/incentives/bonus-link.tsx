@@ -1,12 +1,12 @@
 import { Link } from "@tanstack/react-router";
 import type { AnnouncedBonus, PastBonus } from "@/api/incentives";
-import { atomicPerCoin, formatAmount } from "@/lib/amount";
+import { atomicPerCoin, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { bonus as words } from "@/lib/messages/incentives";
 import { formatDays, formatDuration } from "@/lib/time";
 import { useNow } from "../when";
 
-/** A hundredth of a coin is the smallest amount that the link can show. */
+/** A pot below a hundredth of a coin would attract nobody. */
 export function isWorthAdvertising({ pot_atomic }: AnnouncedBonus): boolean {
   return BigInt(pot_atomic) * 100n >= atomicPerCoin();
 }
@@ -16,10 +16,10 @@ export function BonusLink({ bonus, className }: { bonus: AnnouncedBonus; classNa
   const left_ms = bonus.ends_at_ms - useNow();
   const isEnough = BigInt(bonus.pot_atomic) >= BigInt(bonus.rules.pot_min_atomic);
   const countdown = (isEnough ? words.sharedIn : words.endsIn)(formatDuration(left_ms));
-  const pot = `${formatAmount(bonus.pot_atomic, { digits: 2 })} ${coin.symbol}`;
+  const pot = `${formatShortAmount(bonus.pot_atomic)} ${coin.symbol}`;
   return (
     <Link to="/bonus" className={className}>
-      {`${words.names[bonus.rules.period]}: ${pot}, ${left_ms > 0 ? countdown : words.due}`}
+      {words.line(words.names[bonus.rules.period], pot, left_ms > 0 ? countdown : words.due)}
     </Link>
   );
 }

@@ -1,6 +1,5 @@
 import type { DayCredit, FullCredit } from "@/api/incentives";
 import { formatAmount } from "@/lib/amount";
-import { coin } from "@/lib/coin";
 import { tiers, credits as words } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatHashrate } from "@/lib/number";
 import { formatDay } from "@/lib/time";
@@ -51,10 +50,10 @@ function Computation({ fee_atomic, rebate_bps, set_aside_atomic }: Credit) {
   const isCapped = (BigInt(fee_atomic) * BigInt(rebate_bps)) / 10_000n > BigInt(set_aside_atomic);
   return (
     <span>
-      {`${formatAmount(fee_atomic, { digits: coin.decimals })} × ${formatBasisPoints(rebate_bps)}`}
+      {`${formatAmount(fee_atomic, { isPadded: true })} × ${formatBasisPoints(rebate_bps)}`}
       {isCapped && (
         <span className="block text-sm text-muted">
-          {words.capped(formatAmount(set_aside_atomic, { digits: coin.decimals }))}
+          {words.capped(formatAmount(set_aside_atomic, { isPadded: true }))}
         </span>
       )}
     </span>

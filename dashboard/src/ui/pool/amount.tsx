@@ -1,12 +1,12 @@
-import { formatAmount } from "@/lib/amount";
+import { formatAmount, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 
-/** An amount to the atomic unit, for whoever checks it by hand. */
-export function Amount({ atomic }: { atomic: string | bigint }) {
+/** An amount with its symbol: exact to the atomic unit, unless it is `short`. */
+export function Amount({ atomic, short = false }: { atomic: string | bigint; short?: boolean }) {
+  const exact = formatAmount(atomic, { isPadded: true });
   return (
-    <span className="whitespace-nowrap">
-      {formatAmount(atomic, { digits: coin.decimals })}{" "}
-      <span className="text-muted">{coin.symbol}</span>
+    <span className="whitespace-nowrap" title={short ? exact : undefined}>
+      {short ? formatShortAmount(atomic) : exact} <span className="text-muted">{coin.symbol}</span>
     </span>
   );
 }

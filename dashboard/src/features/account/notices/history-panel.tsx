@@ -2,7 +2,7 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useCoins } from "@/api/coins";
 import { type Contact, contactsQuery, type Notice, noticesQuery } from "@/api/notices";
 import { shortAddress } from "@/lib/address";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { type Coin, DEFAULT_COIN } from "@/lib/coin";
 import { notices } from "@/lib/messages/notices";
 import { formatCount } from "@/lib/number";
@@ -63,7 +63,7 @@ function aboutOf({ subjects, more, amount_atomic, coin }: Notice, coins: readonl
   );
   // The history has the notifications of all coins, whichever the page shows.
   const of = coin ? coins.find(({ name }) => name === coin) : DEFAULT_COIN;
-  const amount = amount_atomic && of && `${formatAmount(amount_atomic, { of })} ${of.symbol}`;
+  const amount = amount_atomic && of && `${formatShortAmount(amount_atomic, { of })} ${of.symbol}`;
   return [amount, ...new Set(names), more > 0 && words.more(formatCount(more))]
     .filter(Boolean)
     .join(", ");

@@ -49,6 +49,7 @@ export const bonus = {
   title: "奖金",
   intro: "奖金池按工作量比例分配。没有排名，因此将算力分散到多个地址并无好处。",
   names: { week: "每周奖金", month: "每月奖金" },
+  line: (name, pot, when) => `${name}：${pot}，${when}`,
   sharedIn: (left) => `${left}后发放`,
   endsIn: (left) => `本期 ${left}后结束`,
   due: "本期已结束",
@@ -110,7 +111,6 @@ export const referral = {
   howItWorks: (code) =>
     `您的链接会打开“开始挖矿”页面，并在矿工密码中加入 ref=${code}。新地址（包括交易所地址）在本矿池提交首个份额时，推荐码即生效。已开始挖矿的矿工须验证地址所有权才能使用。`,
   proveFirst: "请先验证地址所有权，再使用推荐码。",
-  proveAndBind: "验证所有权并使用推荐码",
   toBind: "用于您的地址",
   noneToBind: "此账户的地址均已无法使用推荐码。",
   decline: "放弃推荐码",
