@@ -13,6 +13,12 @@ export type StatValue = {
   hint?: ReactNode;
 };
 
+const SIZES = {
+  md: "text-[1.22rem]",
+  lg: "text-[1.85rem] max-sm:text-[1.5rem]",
+  xl: "text-[2.4rem] max-sm:text-[2rem]",
+};
+
 /** One number with its name. `undefined` as a value is one that has not come yet. */
 export function Stat({
   label,
@@ -22,7 +28,7 @@ export function Stat({
   hint,
   size = "md",
   className,
-}: StatValue & { size?: "md" | "lg"; className?: string }) {
+}: StatValue & { size?: keyof typeof SIZES; className?: string }) {
   return (
     <div className={cx("min-w-0", className)}>
       <dt className="eyebrow flex min-h-5 items-center gap-1">
@@ -30,7 +36,7 @@ export function Stat({
         {hint && <Hint name={label}>{hint}</Hint>}
       </dt>
       <dd className="mt-0.5">
-        <span className={cx("figure", size === "lg" ? "text-[1.85rem]" : "text-[1.22rem]")}>
+        <span className={cx("figure", SIZES[size])}>
           {value === undefined ? (
             <span className="skeleton inline-block h-[0.8em] w-20 align-baseline" />
           ) : (
