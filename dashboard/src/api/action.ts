@@ -2,7 +2,7 @@
 // again, also when nobody knows what came of it.
 
 import { type QueryKey, useMutation, useQueryClient } from "@tanstack/react-query";
-import { login as words } from "@/lib/messages/login";
+import { errors } from "@/lib/messages/errors";
 import { ApiError, isOutcomeUnknown } from "./client";
 
 export type Action<V> = {
@@ -41,7 +41,7 @@ export function useAction<V = void, R = unknown>(
     },
     isBusy: isPending,
     isDone: isSuccess,
-    error: error && isUnknown(error) ? words.outcomeUnknown : error?.message,
+    error: error && isUnknown(error) ? errors.codes.outcome_unknown : error?.message,
     reset,
   };
 }

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { errors } from "@/lib/messages/errors";
+import api from "../../openapi.json";
 import { ApiError, dataOf, fetchFromAnyNode, isMissing, problemOf } from "./client";
 import { currentBase, forgetNodes, learnBases } from "./nodes";
+import { ask } from "./private";
 
 const asked: string[] = [];
 type Answer = (url: string, method: string) => Response | Promise<Response>;
@@ -71,18 +74,39 @@ test("what changes something is sent once", async () => {
   expect(asked).toHaveLength(1);
 });
 
-test("a problem document becomes an error with its words and code", async () => {
+test("a problem document becomes an error with its code, and keeps the detail apart", async () => {
   const body = { title: "Not in the ledger", detail: "no such block", code: "not_found" };
   const response = new Response(null, { status: 404 });
   const error = await dataOf(Promise.resolve({ error: body, response })).catch((e: unknown) => e);
   expect(isMissing(error)).toBe(true);
-  expect((error as ApiError).message).toBe("Not found: no such block");
+  expect(error).toMatchObject({ message: "The pool has no record of this.", detail: body.detail });
 });
 
-test("a problem whose code has no message keeps the API's title", () => {
-  const body = { title: "Node stopped", detail: "disk full", code: "node_stopped" };
-  expect(problemOf(500, body).message).toBe("Node stopped: disk full");
-  expect(problemOf(502, "<html>").message).toBe("The request failed with HTTP status 502.");
+const INTERNAL = "cannot reach 10.0.0.2:7000: timed out after 4999 ms";
+
+test("the server's text never becomes the message, whatever the code", () => {
+  for (const code of [...api.components.schemas.ProblemCode.enum, "newer_code", "constructor"]) {
+    const { message } = problemOf(503, { code, title: INTERNAL, detail: INTERNAL });
+    expect(message, code).toMatch(/^[A-Z]\D+\.$/);
+  }
+  expect(problemOf(502, "<html>").message).toBe(errors.other);
+});
+
+test("a rejection names its reason or its field when the API does", () => {
+  const message = (body: object) => problemOf(409, { detail: INTERNAL, ...body }).message;
+  expect(message({ code: "refused", reason: "name_taken" })).toMatch(/username is taken/);
+  expect(message({ code: "bad_body", parameter: "password" })).toMatch(/another password/);
+  expect(message({ code: "refused", reason: "newer_reason" })).toBe(errors.codes.refused);
+  expect(message({ code: "bad_parameter", parameter: "code" })).toBe(errors.codes.bad_parameter);
+});
+
+test("operators read why a request was rejected, but no internal failure", async () => {
+  const reply = (status: number, code: string, detail: string) => () =>
+    Response.json({ code, detail }, { status });
+  answer = reply(409, "refused", "payouts are paused");
+  await expect(ask("POST", "/admin/v1/payouts/run")).rejects.toThrow("payouts are paused");
+  answer = reply(503, "not_accepted", INTERNAL);
+  await expect(ask("POST", "/admin/v1/payouts/run")).rejects.toThrow(errors.codes.not_accepted);
 });
 
 test("addresses that are none, and schemes that carry scripts, are not learned", async () => {

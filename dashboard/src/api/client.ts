@@ -3,9 +3,10 @@
 
 import createClient from "openapi-fetch";
 import { forCoin } from "@/lib/coin";
-import { apiProblems, common } from "@/lib/messages";
+import { common } from "@/lib/messages";
+import { errors } from "@/lib/messages/errors";
 import { currentBase, knownBases, leaveBase, minIndexFor, noteIndex } from "./nodes";
-import type { paths } from "./schema";
+import type { components, paths } from "./schema";
 
 const ANSWER_TIMEOUT_MS = 8_000;
 /** A node that answers so is there and cannot serve; another one may. */
@@ -13,16 +14,25 @@ const ELSEWHERE = new Set([502, 503, 504]);
 const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
 const FROM_BETWEEN = new Set([502, 504]);
 
-/** An answer that is none, in the words of the API's problem documents. */
+type Schemas = components["schemas"];
+
+// A code or reason that is added to the API fails the type check until it has a sentence.
+const CODES: Record<Schemas["ProblemCode"], string> = errors.codes;
+const REASONS: Record<Schemas["ProblemReason"], string> = errors.reasons;
+
+/** A failed request. Its message is a translated sentence for the visitor. */
 export class ApiError extends Error {
   readonly status: number;
   readonly code: string;
+  /** The server's explanation, in English, for operators. */
+  readonly detail: string | undefined;
 
-  constructor(status: number, code: string, message: string) {
+  constructor(status: number, code: string, message: string, detail?: string) {
     super(message);
     this.name = "ApiError";
     this.status = status;
     this.code = code;
+    this.detail = detail;
   }
 }
 
@@ -116,9 +126,16 @@ export function problemOf(status: number, body: unknown): ApiError {
     const value = (body as Record<string, unknown> | undefined)?.[name];
     return typeof value === "string" ? value : undefined;
   };
+  const sentence = (sentences: Record<string, string>, name: string) => {
+    const key = field(name);
+    return key !== undefined && Object.hasOwn(sentences, key) ? sentences[key] : undefined;
+  };
   const code = field("code") ?? "unknown";
-  // Whoever fills in a form knows of no body; the detail names the field.
-  const title = code === "bad_body" ? undefined : (apiProblems.titles[code] ?? field("title"));
-  const words = [title, field("detail")].filter(Boolean).join(": ");
-  return new ApiError(status, code, words || apiProblems.status(status));
+  const isOfForm = code === "bad_body" || code === "refused";
+  const message =
+    sentence(REASONS, "reason") ??
+    (isOfForm ? sentence(errors.fields, "parameter") : undefined) ??
+    sentence(CODES, "code") ??
+    errors.other;
+  return new ApiError(status, code, message, field("detail"));
 }

@@ -30,7 +30,7 @@ export const privateClient = createClient<paths>({
   fetch: fetchPrivately,
 });
 
-/** Asks at a path that the OpenAPI document does not have. */
+/** A request of the panel. Operators get the server's own explanation of a rejection. */
 export async function ask<T>(
   method: string,
   path: string,
@@ -47,7 +47,11 @@ export async function ask<T>(
       }),
     }),
   );
-  if (!response.ok) throw await problemIn(response);
+  if (!response.ok) {
+    const error = await problemIn(response);
+    if (error.status < 500 && error.detail) error.message = error.detail;
+    throw error;
+  }
   const text = await response.text();
   return text === "" ? (undefined as T) : JSON.parse(text);
 }

@@ -28,6 +28,4 @@ export const login = {
     declined: "The action was cancelled because you did not confirm your identity.",
   },
   noAnswer: "The pool is not responding at this address. Try again in a moment.",
-  outcomeUnknown:
-    "The pool did not confirm the request, so the outcome is unknown. Wait a moment and check before trying again.",
 } as const;

@@ -4,11 +4,13 @@ import type { Differences, None } from "../../translation";
 
 export * from "./account";
 export * from "./account-security";
+export * from "./block-page";
 export * from "./blocks";
 export * from "./calculator";
 export * from "./charts";
 export * from "./common";
 export * from "./destination";
+export * from "./errors";
 export * from "./fiat";
 export * from "./funds";
 export * from "./groups";

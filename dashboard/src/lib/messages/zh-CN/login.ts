@@ -26,5 +26,4 @@ export const login = {
     declined: "您未确认身份，操作已取消。",
   },
   noAnswer: "矿池在此网址无响应，请稍后重试。",
-  outcomeUnknown: "矿池未确认该请求，结果未知。请稍候，核实后再重试。",
 } satisfies Translation<typeof english.login>;
