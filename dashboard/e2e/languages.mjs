@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { measures, settled } from "./browser.mjs";
 import { look } from "./look.mjs";
 import { PAGES, SHIFT_MAX } from "./pages.mjs";
-import { button, dialog, field, visit } from "./person.mjs";
+import { button, field, visit } from "./person.mjs";
 
 export function languageTests(world) {
   test("a Chinese browser gets Chinese, until its visitor chooses English", () =>
@@ -34,7 +34,8 @@ async function inChinese(page, world) {
   await footer.getByText("本译文由语言模型生成").waitFor();
   await look(page, "zh-blocks");
 
-  await field(footer, "语言").selectOption("en");
+  await button(page, "语言与主题").click();
+  await field(page, "语言").selectOption("en");
   await heading(page, "Blocks").waitFor();
   await settled(page);
   assert.match(await page.locator("main tbody time").first().innerText(), /ago$|now/);
@@ -42,14 +43,14 @@ async function inChinese(page, world) {
 
 async function inRussian(page, world) {
   await page.goto(`${world.balancer.url}/account`);
-  await button(page, "More").click();
-  await field(dialog(page), "Language").selectOption("ru");
+  await button(page, "Language and theme").click();
+  await field(page, "Language").selectOption("ru");
   await speaks(page, "ru");
   await heading(page, "Вход").waitFor();
 
   await open(page, world, PAGES.miner);
   await page.getByRole("tab", { name: "Воркеры", exact: true }).waitFor();
-  assert.match(await page.locator("main").innerText(), /\d,\d{4}\s*XEL/);
+  assert.match(await page.locator("main").innerText(), /\d,\d{2,}\s*XEL/);
   await look(page, "ru-miner");
   await open(page, world, PAGES.home);
   await look(page, "ru-home");

@@ -5,7 +5,6 @@ import { common, navigation } from "@/lib/messages";
 import { useRecentAddresses } from "@/lib/recent";
 import { cx } from "@/ui/cx";
 import { Dialog } from "@/ui/dialog";
-import { LanguageChoice } from "./language-choice";
 import { usePages } from "./pages";
 
 const ITEM =
@@ -79,9 +78,6 @@ export function BottomBar() {
             </li>
           ))}
         </ul>
-        <div className="mt-3 border-t border-line pt-4">
-          <LanguageChoice />
-        </div>
       </Dialog>
     </nav>
   );

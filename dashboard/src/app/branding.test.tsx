@@ -1,6 +1,8 @@
-import { screen, waitFor } from "@testing-library/react";
+import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import type { Branding } from "@/api/branding";
+import { forgetAddresses, rememberAddress } from "@/lib/recent";
+import { OWNED } from "@/testing/owner";
 import { renderPage, serve } from "@/testing/render";
 import { PageTitle } from "@/ui/page-title";
 import { AnnouncementBanner, DocumentBranding } from "./branding";
@@ -56,11 +58,28 @@ test("a page without embedded branding requests it", async () => {
   await waitFor(() => expect(document.title).toBe("Blocks · Acme Hash"));
 });
 
-test("a single node is not presented as a cluster", async () => {
-  serve({ "/api/v1/nodes": { health: "healthy", items: [{ id: 1, serving: true }] } });
+test.each([
+  ["healthy", [true], /Online$/],
+  ["degraded", [true, false, true], /2\/3 nodes$/],
+])("the status dot of a %s pool with the nodes %j says %s", async (health, nodes, name) => {
+  serve({ "/api/v1/nodes": { health, items: nodes.map((serving, id) => ({ id, serving })) } });
   open();
-  expect((await screen.findByRole("link", { name: "Online" })).getAttribute("href")).toBe(
-    "/status",
-  );
-  expect(screen.queryByText(/nodes/)).toBeNull();
+  fireEvent.click(await screen.findByRole("button", { name }));
+  expect(screen.getByRole("dialog").querySelector("a")?.getAttribute("href")).toBe("/status");
+});
+
+test("the header's search opens a miner, and My miner leads to the last one viewed", async () => {
+  serve({});
+  const { router } = renderPage(<Header />);
+  fireEvent.click(await screen.findByRole("button", { name: "Search" }));
+  const field = await screen.findByRole<HTMLInputElement>("textbox");
+  expect(document.activeElement).toBe(field);
+  fireEvent.change(field, { target: { value: OWNED } });
+  fireEvent.submit(field.form as HTMLFormElement);
+  const path = `/miner/${OWNED}`;
+  await waitFor(() => expect(decodeURIComponent(router.state.location.pathname)).toBe(path));
+  await waitFor(() => expect(screen.queryByRole("dialog")).toBeNull());
+  act(() => rememberAddress(OWNED));
+  expect(decodeURIComponent(screen.getByText("My miner").getAttribute("href") ?? "")).toBe(path);
+  act(forgetAddresses);
 });

@@ -3,8 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { useBranding } from "@/api/branding";
 import { useLinks } from "@/api/links";
 import { poolQuery } from "@/api/queries";
-import { footer, navigation } from "@/lib/messages";
-import { LanguageChoice } from "./language-choice";
+import { footer, language, navigation } from "@/lib/messages";
 
 export function Footer() {
   const { data } = useQuery(poolQuery);
@@ -33,6 +32,9 @@ export function Footer() {
           <Link to="/rules" className="hover:text-ink hover:underline">
             {navigation.rules}
           </Link>
+          <Link to="/status" className="hover:text-ink hover:underline">
+            {navigation.status}
+          </Link>
           <Link to="/api" className="hover:text-ink hover:underline">
             {navigation.api}
           </Link>
@@ -43,9 +45,7 @@ export function Footer() {
           )}
           {data && <span>{footer.version(data.node.version)}</span>}
         </p>
-        <div className="w-full">
-          <LanguageChoice />
-        </div>
+        {language.tag !== "en" && <p className="w-full">{language.notice}</p>}
       </div>
     </footer>
   );

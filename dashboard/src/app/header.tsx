@@ -1,29 +1,46 @@
 import { useQuery } from "@tanstack/react-query";
-import { Link } from "@tanstack/react-router";
+import { Link, useLocation } from "@tanstack/react-router";
+import { CircleUserRound, Languages, Search } from "lucide-react";
+import { lazy, Suspense } from "react";
 import { useBranding } from "@/api/branding";
 import { useCoins } from "@/api/coins";
 import { currentBase, isOriginUp } from "@/api/nodes";
 import { serviceQuery } from "@/api/service";
 import { useStore } from "@/api/store";
 import type { Coin } from "@/lib/coin";
-import { navigation } from "@/lib/messages";
+import { addresses, common, navigation } from "@/lib/messages";
+import { preloadable } from "@/lib/preload";
+import { useRecentAddresses } from "@/lib/recent";
+import { setTheme, THEMES, useTheme } from "@/lib/theme";
 import { CoinSwitch } from "@/ui/coins";
 import { Logo } from "@/ui/logo";
-import { ThemeButton } from "@/ui/theme-button";
-import { ClusterPill } from "./cluster-pill";
-import { LiveChip } from "./live-chip";
+import { Popover } from "@/ui/popover";
+import { Segmented } from "@/ui/segmented";
+import { LanguageChoice } from "./language-choice";
 import { usePages } from "./pages";
+import { StatusDot } from "./status-dot";
+
+const HeaderSearch = lazy(preloadable(() => import("./header-search")));
+
+const ICON_BUTTON =
+  "grid size-9 shrink-0 place-items-center rounded-lg text-muted hover:bg-raised hover:text-ink";
+const PAGE_LINK = {
+  className:
+    "relative flex h-14 items-center px-2.5 text-[0.9rem] whitespace-nowrap text-muted hover:text-ink",
+  activeProps: {
+    className:
+      "!text-ink font-medium after:absolute after:inset-x-2.5 after:bottom-0 after:h-0.5 after:bg-accent",
+  },
+};
 
 export function Header() {
-  const pages = usePages();
   const { name, logo_path } = useBranding();
-  const { data: service, isFetched } = useQuery(serviceQuery);
   const coins = useCoins();
-  // "Log in" would push the switch aside if it came later.
-  const hasSwitch = coins.length > 1 && isFetched;
+  // Another page closes the popovers.
+  const path = useLocation({ select: ({ pathname }) => pathname });
   return (
-    <header className="sticky top-0 z-40 border-b border-line bg-surface/95 backdrop-blur-sm">
-      <div className="mx-auto flex h-14 max-w-[74rem] items-center gap-2 px-6 max-sm:px-3.5">
+    <header className="sticky top-0 z-40 border-b border-line bg-surface">
+      <div className="mx-auto flex h-14 max-w-[74rem] items-center gap-1 px-6 max-sm:gap-0.5 max-sm:px-3.5">
         <Link
           to="/"
           className="flex min-w-0 items-center gap-2.5 font-semibold tracking-tight max-lg:mr-auto"
@@ -33,43 +50,91 @@ export function Header() {
             {name}
           </span>
         </Link>
-        <nav aria-label={navigation.label} className="mx-3 hidden flex-1 lg:block">
-          <ul className="flex items-center">
-            {pages
-              .filter((page) => page.inHeader)
-              .map(({ to, words }) => (
-                <li key={to}>
-                  <Link
-                    to={to}
-                    className="relative flex h-14 items-center px-2.5 text-[0.9rem] whitespace-nowrap text-muted hover:text-ink"
-                    activeProps={{
-                      className:
-                        "!text-ink font-medium after:absolute after:inset-x-2.5 after:bottom-0 after:h-0.5 after:bg-accent",
-                    }}
-                  >
-                    {words}
-                  </Link>
-                </li>
-              ))}
-          </ul>
-        </nav>
-        {/* These have no container, whose left edge would move whenever one of them appears. */}
-        {hasSwitch && <FailoverCoinSwitch coins={coins} />}
-        {service?.state === "on" && !service.is_logged_in && (
-          <Link
-            to="/account"
-            activeOptions={{ exact: true }}
-            className="link py-2 text-[0.9rem] whitespace-nowrap max-xl:hidden"
-          >
-            {navigation.logIn}
-          </Link>
-        )}
-        {/* Its words change, so it stands where nothing else moves with it. */}
-        <LiveChip isCrowded={hasSwitch} />
-        <ClusterPill />
-        <ThemeButton />
+        <PageLinks />
+        {/* It arrives late, so it stands where it moves nothing. */}
+        {coins.length > 1 && <FailoverCoinSwitch coins={coins} />}
+        <Popover
+          key={`search ${path}`}
+          label={addresses.search}
+          button={<Search size={17} aria-hidden />}
+          buttonLabel={navigation.search}
+          className={`${ICON_BUTTON} max-sm:hidden`}
+        >
+          <div className="min-h-16 w-[28rem]">
+            <Suspense>
+              <HeaderSearch />
+            </Suspense>
+          </div>
+        </Popover>
+        <StatusDot key={`status ${path}`} />
+        <Preferences />
+        <AccountButton />
       </div>
     </header>
+  );
+}
+
+function PageLinks() {
+  const pages = usePages().filter((page) => page.inHeader);
+  const [address] = useRecentAddresses();
+  return (
+    <nav aria-label={navigation.label} className="mx-3 hidden flex-1 lg:block">
+      <ul className="flex items-center">
+        {pages.map(({ to, words }) => (
+          <li key={to}>
+            <Link to={to} {...PAGE_LINK}>
+              {words}
+            </Link>
+          </li>
+        ))}
+        {address !== undefined && (
+          <li>
+            <Link to="/miner/$address" params={{ address }} {...PAGE_LINK}>
+              {navigation.miner}
+            </Link>
+          </li>
+        )}
+      </ul>
+    </nav>
+  );
+}
+
+function Preferences() {
+  return (
+    <Popover
+      label={navigation.preferences}
+      button={<Languages size={17} aria-hidden />}
+      buttonLabel={navigation.preferences}
+      className={ICON_BUTTON}
+    >
+      <div className="flex flex-col gap-3">
+        <LanguageChoice />
+        <Segmented
+          label={common.theme.label}
+          value={useTheme()}
+          options={THEMES.map((theme) => [theme, common.theme[theme]] as const)}
+          onChange={setTheme}
+        />
+      </div>
+    </Popover>
+  );
+}
+
+/** Its room is kept until the pool says whether it has accounts, because most pools do. */
+function AccountButton() {
+  const { data: service, isPending } = useQuery(serviceQuery);
+  const size = "ml-1 h-9 w-9 shrink-0 sm:w-[6.6rem]";
+  if (service?.state !== "on") return isPending && <span className={size} />;
+  return (
+    <Link
+      to="/account"
+      className={`${size} flex items-center justify-center gap-1.5 rounded-lg border border-line-strong text-sm font-medium whitespace-nowrap hover:bg-raised`}
+    >
+      <CircleUserRound size={16} aria-hidden />
+      <span className="max-sm:sr-only">
+        {service.is_logged_in ? navigation.account : navigation.logIn}
+      </span>
+    </Link>
   );
 }
 

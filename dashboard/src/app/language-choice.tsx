@@ -15,7 +15,7 @@ export function LanguageChoice() {
     else setDown(true);
   };
   return (
-    <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
+    <div className="flex flex-col gap-2">
       <select
         aria-label={language.label}
         translate="no"
@@ -29,9 +29,8 @@ export function LanguageChoice() {
           </option>
         ))}
       </select>
-      {language.tag !== "en" && <p className="text-[0.83rem] text-muted">{language.notice}</p>}
       {isDown && (
-        <p role="alert" className="text-[0.83rem] text-bad">
+        <p role="alert" className="max-w-56 text-[0.83rem] text-bad">
           {language.nodeDown}
         </p>
       )}

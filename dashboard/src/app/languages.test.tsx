@@ -65,7 +65,6 @@ test("English takes the place of a translation that cannot be loaded, once", () 
 test("a choice made while the node is down keeps the page, and applies at the next visit", async () => {
   vi.stubGlobal("fetch", () => Promise.reject(new TypeError("Failed to fetch")));
   render(<LanguageChoice />);
-  expect(screen.queryByText(/language model/)).toBeNull();
   fireEvent.change(screen.getByLabelText("Language"), { target: { value: "ru" } });
   expect((await screen.findByRole("alert")).textContent).toMatch(/not responding/);
   visit(["en"]);

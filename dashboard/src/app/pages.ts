@@ -24,8 +24,7 @@ const PAGES = [
   { to: "/status", words: navigation.status, icon: Server, inHeader: false },
   { to: "/api", words: navigation.api, icon: Braces, inHeader: false },
   { to: "/rules", words: navigation.rules, icon: BookOpenText, inHeader: true },
-  // Last, so that nothing moves when it appears.
-  { to: "/account", words: navigation.account, icon: CircleUserRound, inHeader: true },
+  { to: "/account", words: navigation.account, icon: CircleUserRound, inHeader: false },
 ] as const satisfies readonly {
   to: string;
   words: string;

@@ -1,44 +1,35 @@
 // Links to the pool's other coins. They are plain links, because each coin is a page load of its own.
 
 import { ChevronDown } from "lucide-react";
-import { Popover } from "radix-ui";
 import { type Coin, coin, samePageIn } from "@/lib/coin";
 import { coins as words } from "@/lib/messages";
+import { Popover } from "./popover";
 
 /** `base` is another node's origin, for when the node that served the page is down. */
 export function CoinSwitch({ coins, base = "" }: { coins: readonly Coin[]; base?: string }) {
   return (
-    <Popover.Root>
-      <Popover.Trigger
-        aria-label={words.current(coin.display_name)}
-        className="flex h-8 shrink-0 items-center gap-1 rounded-full border border-line-strong px-3 text-[0.82rem] font-medium hover:bg-raised"
-      >
-        <span translate="no" className="max-w-20 truncate">
-          {coin.display_name}
-        </span>
-        <ChevronDown size={14} aria-hidden />
-      </Popover.Trigger>
-      <Popover.Portal>
-        <Popover.Content
-          aria-label={words.label}
-          // Radix does not focus links, which would leave them out of the keyboard's reach.
-          onOpenAutoFocus={(event) => {
-            event.preventDefault();
-            (event.target as HTMLElement).querySelector("a")?.focus();
-          }}
-          sideOffset={6}
-          collisionPadding={12}
-          className="z-50 rounded-lg border border-line-strong bg-surface p-1.5 shadow-lg"
-        >
-          {/* The fragment can hold a link's secret, which stays on this origin. */}
-          <CoinList
-            coins={coins}
-            hrefOf={(name) => base + samePageIn(name) + (base ? "" : location.hash)}
-            current={coin.name}
-          />
-        </Popover.Content>
-      </Popover.Portal>
-    </Popover.Root>
+    <Popover
+      label={words.label}
+      buttonLabel={words.current(coin.display_name)}
+      className="flex h-8 shrink-0 items-center gap-1 rounded-full border border-line-strong px-3 text-[0.82rem] font-medium hover:bg-raised"
+      button={
+        <>
+          <span translate="no" className="max-w-20 truncate">
+            {coin.display_name}
+          </span>
+          <ChevronDown size={14} aria-hidden />
+        </>
+      }
+    >
+      <div className="-mx-2 -my-1.5">
+        {/* The fragment can hold a link's secret, which stays on this origin. */}
+        <CoinList
+          coins={coins}
+          hrefOf={(name) => base + samePageIn(name) + (base ? "" : location.hash)}
+          current={coin.name}
+        />
+      </div>
+    </Popover>
   );
 }
 

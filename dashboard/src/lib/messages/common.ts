@@ -1,7 +1,6 @@
 // Words that several pages use.
 
 import { coin } from "@/coins/current";
-import { byCode } from "../translation";
 
 export const language = {
   /** The language's key in languages.json. */
@@ -50,27 +49,6 @@ export const common = {
   },
 } as const;
 
-export const apiProblems = {
-  /** The API's explanation, which is in English, follows the title. */
-  titles: /* @__PURE__ */ byCode({
-    not_found: "Not found",
-    too_many_requests: "Rate limit exceeded",
-    busy: "Too many requests in progress",
-    too_slow: "Request timed out",
-    challenge_refused: "Challenge rejected",
-    signature_wrong: "Invalid signature",
-    session_required: "Proof of address ownership required",
-    refused: "Rejected by the ledger",
-    not_accepted: "Command not accepted by the cluster",
-    not_confirmed: "This node cannot confirm that it is up to date",
-    not_finalized: "Upgrade not finalized",
-    login_required: "Login required",
-    login_wrong: "Invalid credentials",
-    forbidden: "Permission denied",
-  }),
-  status: (status: number) => `The request failed with HTTP status ${status}.`,
-} as const;
-
 export const durations = {
   seconds: (count: number) => `${count}\u00a0s`,
   minutes: (count: number) => `${count}\u00a0min`,
@@ -96,6 +74,8 @@ export const navigation = {
   rules: "FAQ and rules",
   account: "Account",
   logIn: "Log in",
+  search: "Search",
+  preferences: "Language and theme",
 } as const;
 
 export const connection = {
@@ -115,8 +95,7 @@ export const connection = {
   },
   servedBy: (node: string) => `Served by ${node}`,
   node: (id: number) => `node ${id}`,
-  cluster: (up: number, all: number) => `${up}/${all}`,
-  nodes: "nodes",
+  cluster: (up: number, all: number) => `${up}/${all} nodes`,
   singleNodeStates: { healthy: "Online", degraded: "Degraded", no_quorum: "Offline" },
   clusterStates: {
     healthy: "All nodes are healthy.",

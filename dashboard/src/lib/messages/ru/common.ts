@@ -49,26 +49,6 @@ export const common = {
   },
 } satisfies Translation<typeof english.common>;
 
-export const apiProblems = {
-  titles: {
-    not_found: "Не найдено",
-    too_many_requests: "Слишком много запросов",
-    busy: "Узел перегружен",
-    too_slow: "Время ожидания истекло",
-    challenge_refused: "Сообщение для подписи недействительно",
-    signature_wrong: "Неверная подпись",
-    session_required: "Подтвердите владение адресом",
-    refused: "Пул отклонил запрос",
-    not_accepted: "Кластер не принял запрос",
-    not_confirmed: "Узел не может подтвердить актуальность данных",
-    not_finalized: "Обновление пула не завершено",
-    login_required: "Требуется вход",
-    login_wrong: "Неверные данные для входа",
-    forbidden: "Нет доступа",
-  },
-  status: (status) => `Запрос завершился ошибкой HTTP ${status}.`,
-} satisfies Translation<typeof english.apiProblems>;
-
 export const durations = {
   seconds: (count) => `${count}\u00a0с`,
   minutes: (count) => `${count}\u00a0мин`,
@@ -93,6 +73,8 @@ export const navigation = {
   rules: "Правила",
   account: "Аккаунт",
   logIn: "Войти",
+  search: "Поиск",
+  preferences: "Язык и тема",
 } satisfies Translation<typeof english.navigation>;
 
 export const connection = {
@@ -112,8 +94,7 @@ export const connection = {
   },
   servedBy: (node) => `Источник данных: ${node}`,
   node: (id) => `узел ${id}`,
-  cluster: (up, all) => `${up}/${all}`,
-  nodes: "узлов",
+  cluster: (up, all) => `${up}/${all} узлов`,
   singleNodeStates: { healthy: "Работает", degraded: "Сбои", no_quorum: "Офлайн" },
   clusterStates: {
     healthy: "Все узлы исправны.",

@@ -48,26 +48,6 @@ export const common = {
   },
 } satisfies Translation<typeof english.common>;
 
-export const apiProblems = {
-  titles: {
-    not_found: "未找到",
-    too_many_requests: "请求过于频繁",
-    busy: "节点繁忙",
-    too_slow: "请求超时",
-    challenge_refused: "待签名消息无效",
-    signature_wrong: "签名无效",
-    session_required: "需要验证地址所有权",
-    refused: "矿池拒绝了请求",
-    not_accepted: "集群未接受请求",
-    not_confirmed: "此节点无法确认数据是否最新",
-    not_finalized: "矿池升级尚未完成",
-    login_required: "请先登录",
-    login_wrong: "登录信息有误",
-    forbidden: "没有权限",
-  },
-  status: (status) => `请求失败，HTTP 状态码 ${status}。`,
-} satisfies Translation<typeof english.apiProblems>;
-
 export const durations = {
   seconds: (count) => `${count}\u00a0秒`,
   minutes: (count) => `${count}\u00a0分钟`,
@@ -92,6 +72,8 @@ export const navigation = {
   rules: "帮助与规则",
   account: "账户",
   logIn: "登录",
+  search: "搜索",
+  preferences: "语言与主题",
 } satisfies Translation<typeof english.navigation>;
 
 export const connection = {
@@ -109,8 +91,7 @@ export const connection = {
   },
   servedBy: (node) => `数据来源：${node}`,
   node: (id) => `节点 ${id}`,
-  cluster: (up, all) => `${up}/${all}`,
-  nodes: "节点",
+  cluster: (up, all) => `${up}/${all} 节点`,
   singleNodeStates: { healthy: "在线", degraded: "部分异常", no_quorum: "离线" },
   clusterStates: {
     healthy: "所有节点运行正常。",

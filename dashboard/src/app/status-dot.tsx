@@ -1,0 +1,65 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import { connectionStore } from "@/api/connection";
+import { nodesQuery } from "@/api/queries";
+import { useStore } from "@/api/store";
+import { navigation, connection as words } from "@/lib/messages";
+import { formatClock } from "@/lib/time";
+import { cx } from "@/ui/cx";
+import { Popover } from "@/ui/popover";
+import { useNow } from "@/ui/when";
+
+/** Data older than this is not current any more. */
+const OLD_MS = 90_000;
+
+/** The page's connection and the pool's health in one dot. It shows words only for a problem. */
+export function StatusDot() {
+  const { state, nodeId, heardAt_ms } = useStore(connectionStore);
+  const { data: nodes } = useQuery(nodesQuery);
+  useNow();
+  const isCurrent = state === "live" || state === "connecting";
+  const updates = !isCurrent && Date.now() - heardAt_ms > OLD_MS ? "offline" : state;
+  const health = nodes?.health ?? "healthy";
+  const isCluster = nodes !== undefined && nodes.items.length > 1;
+  const poolText = isCluster
+    ? words.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
+    : words.singleNodeStates[health];
+  const colour =
+    updates === "offline" || health === "no_quorum"
+      ? "bg-bad"
+      : !isCurrent || health === "degraded"
+        ? "bg-warn"
+        : state === "live"
+          ? "bg-good"
+          : "bg-line-strong";
+  return (
+    <Popover
+      label={navigation.status}
+      className="flex h-9 min-w-9 shrink-0 items-center justify-center gap-2 rounded-lg px-2 text-[0.82rem] whitespace-nowrap hover:bg-raised"
+      button={
+        <>
+          <span aria-hidden className={cx("size-2.5 rounded-full", colour)} />
+          <span className={cx(isCurrent && "sr-only")}>
+            {updates === "offline" ? words.dataFrom(formatClock(heardAt_ms)) : words[updates]}
+          </span>{" "}
+          <span className={cx((health === "healthy" || !isCurrent) && "sr-only")}>
+            {nodes && poolText}
+          </span>
+        </>
+      }
+    >
+      <div className="flex max-w-64 flex-col gap-1.5">
+        {nodes && (
+          <p className="font-medium">{isCluster ? words.clusterStates[health] : poolText}</p>
+        )}
+        <p>{words.about[updates]}</p>
+        {isCluster && nodeId !== null && (
+          <p className="text-muted">{words.servedBy(words.node(nodeId))}</p>
+        )}
+        <Link to="/status" className="link w-fit py-0.5">
+          {navigation.status}
+        </Link>
+      </div>
+    </Popover>
+  );
+}
