@@ -86,6 +86,7 @@ export function ownershipTests(world) {
       await page.goto(`${world.pool.api(1)}/miner/${wallet.address}?tab=settings`);
       await settled(page);
       await page.getByRole("button", { name: "Get message to sign" }).click();
+      await page.getByText("Sign on the command line", { exact: true }).click();
       await page.getByLabel("Signature").fill(await signWith(wallet)("something else"));
       await page.getByRole("button", { name: "Open settings" }).click();
       await page.getByRole("alert").waitFor();
@@ -105,6 +106,7 @@ async function prove(page, sign) {
   await page.getByRole("button", { name: "Get message to sign" }).click();
   const step = page.getByRole("region", { name: "1. Review the message" });
   const text = await step.locator("code").textContent();
+  await page.getByText("Sign on the command line", { exact: true }).click();
   const command = await page.locator("code", { hasText: /^curl/ }).textContent();
   assert.ok(command.includes("sign_data"), command);
   await page.getByLabel("Signature").fill(await sign(text));

@@ -2,6 +2,7 @@ import { signing } from "@/lib/messages";
 import { quoted } from "@/lib/shell";
 import { withoutBlanks } from "@/lib/typed";
 import { CopyLine } from "@/ui/copy";
+import { Disclosure } from "@/ui/disclosure";
 import { Step } from "@/ui/step";
 import type { SignatureCheck, Signing, SigningProps } from "../types";
 import { setup } from "./messages/setup";
@@ -16,10 +17,18 @@ function Steps({ text, options, form }: SigningProps) {
       <div className="flex flex-col gap-3">
         {options}
         <p className="text-sm text-muted">{setup.gui}</p>
-        <p className="text-sm text-muted">{setup.file}</p>
-        <CopyLine text={`printf %s ${quoted(text)} > ${FILE}`} label={signing.copyCommand} wrap />
-        <p className="text-sm text-muted">{setup.cli}</p>
-        <CopyLine text={`sign ${FILE}`} label={signing.copyCommand} />
+        <Disclosure title={signing.onCommandLine}>
+          <div className="flex flex-col gap-3">
+            <p className="text-sm text-muted">{setup.file}</p>
+            <CopyLine
+              text={`printf %s ${quoted(text)} > ${FILE}`}
+              label={signing.copyCommand}
+              wrap
+            />
+            <p className="text-sm text-muted">{setup.cli}</p>
+            <CopyLine text={`sign ${FILE}`} label={signing.copyCommand} />
+          </div>
+        </Disclosure>
         {form}
       </div>
     </Step>

@@ -1,5 +1,6 @@
 import { signing } from "@/lib/messages";
 import { CopyLine } from "@/ui/copy";
+import { Disclosure } from "@/ui/disclosure";
 import { Problem } from "@/ui/form";
 import { Step } from "@/ui/step";
 import type { SignatureCheck, Signing, SigningProps } from "../types";
@@ -18,12 +19,12 @@ function Steps({ text, options, form, wallet }: SigningProps) {
           <Problem>{wallet.error}</Problem>
         </div>
       </Step>
-      <Step title={setup.command_step}>
+      <Disclosure title={signing.onCommandLine} className="-mt-3">
         <p className="mb-2 text-sm text-muted">{setup.sign_how}</p>
         <CopyLine text={signCommand(text)} label={signing.copyCommand} wrap />
         <p className="mt-1.5 mb-3 text-sm text-muted">{setup.sign_shell}</p>
         {form}
-      </Step>
+      </Disclosure>
     </>
   );
 }

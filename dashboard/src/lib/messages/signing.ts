@@ -10,6 +10,7 @@ export const signing = {
   ask: "Get message to sign",
   askAgain: "Get new message",
   sign_step: "2. Sign the message",
+  onCommandLine: "Sign on the command line",
   copyCommand: "Copy command",
   signature: "Signature",
   noSignature: "Paste the signature first.",

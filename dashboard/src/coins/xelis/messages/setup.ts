@@ -6,7 +6,7 @@ export const setup = {
   tokenAsWorker: "Worker name for the official miner, which has no password option",
   copyWorker: "Copy worker name",
   wallet: {
-    how: "Open a wallet on this device with XSWD enabled: Genesix, or xelis_wallet --enable-xswd. Wallet 1.23.0 accepts XSWD connections from the whole network, so use it behind a firewall.",
+    how: "Open Genesix or xelis_wallet on this device with XSWD enabled. Use a firewall: wallet 1.23.0 accepts connections from the whole network.",
     sign: "Sign with wallet",
     stop: "Stop waiting",
     purpose: "Signs a message to prove to the pool that you own an address. No coins are moved.",
@@ -18,15 +18,14 @@ export const setup = {
     },
     problems: {
       absent:
-        "Cannot connect to a wallet. It may be closed, XSWD may be disabled, or your browser may be blocking the connection. You can always use the command below instead.",
+        "Cannot connect to a wallet. It may be closed, XSWD may be disabled, or your browser may be blocking the connection. You can also sign on the command line.",
       closed: "The wallet closed the connection before signing.",
       denied: "The request was declined in the wallet.",
       refused: (detail: string) => `The wallet rejected the request: ${detail}`,
-      garbled: "The wallet returned an invalid response. Use the command below instead.",
+      garbled: "The wallet returned an invalid response. Sign on the command line instead.",
       stopped: "The wallet did not sign the message.",
     },
   },
-  command_step: "Or sign on the command line",
   sign_how:
     "You can sign with the sign_data method of the wallet’s RPC server. Start the wallet with --rpc-bind-address 127.0.0.1:8081 and a username and password of your choice (--rpc-username, --rpc-password). Then run this command on the same machine, replacing USER with that username. It prompts for the password.",
   sign_shell: "The command is for a Linux or macOS shell. On Windows, use WSL or Git Bash.",

@@ -23,7 +23,7 @@ export default function OwnershipProof({ address, onDone }: Props) {
         submit={challenge ? signing.askAgain : signing.ask}
         onSubmit={ask.run}
       >
-        <p className="text-muted">{words.proveText}</p>
+        {!challenge && <p className="text-muted">{words.proveText}</p>}
       </Form>
       {challenge && (
         <Steps key={challenge.text} address={address} challenge={challenge} onDone={onDone} />

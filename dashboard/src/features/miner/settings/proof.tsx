@@ -23,7 +23,7 @@ export function Proof({ address, ending }: { address: string; ending: Ending | n
       <h2 className="flex items-center gap-2 text-[1.05rem] font-semibold">
         <ShieldCheck size={19} aria-hidden className="text-accent" /> {proof.title}
       </h2>
-      <p className="mt-1 max-w-prose">{proof.text}</p>
+      {!challenge.data && <p className="mt-1 max-w-prose">{proof.text}</p>}
       <p className="mt-1 max-w-prose text-muted">
         {proof.safe} {proof.lasts}
       </p>

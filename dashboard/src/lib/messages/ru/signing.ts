@@ -11,6 +11,7 @@ export const signing = {
   ask: "Получить сообщение",
   askAgain: "Получить новое",
   sign_step: "2. Подпишите сообщение",
+  onCommandLine: "Подписать в командной строке",
   copyCommand: "Копировать команду",
   signature: "Подпись",
   noSignature: "Сначала вставьте подпись.",

@@ -10,6 +10,7 @@ export const signing = {
   ask: "获取待签名消息",
   askAgain: "获取新消息",
   sign_step: "2. 对消息签名",
+  onCommandLine: "在命令行中签名",
   copyCommand: "复制命令",
   signature: "签名",
   noSignature: "请先粘贴签名。",

@@ -7,7 +7,7 @@ export const setup = {
   tokenAsWorker: "官方挖矿软件使用的矿机名称（该软件没有密码选项）",
   copyWorker: "复制矿机名称",
   wallet: {
-    how: "在此设备上打开已启用 XSWD 的钱包：Genesix，或 xelis_wallet --enable-xswd。1.23.0 版钱包会接受来自整个网络的 XSWD 连接，请在防火墙保护下使用。",
+    how: "在此设备上打开 Genesix 或 xelis_wallet 并启用 XSWD。请使用防火墙：1.23.0 版钱包会接受来自整个网络的连接。",
     sign: "用钱包签名",
     stop: "停止等待",
     purpose: "对一条消息签名，向矿池证明您拥有某个地址。不会转移任何币。",
@@ -26,7 +26,6 @@ export const setup = {
       stopped: "钱包未对消息签名。",
     },
   },
-  command_step: "或在命令行中签名",
   sign_how:
     "您可以使用钱包 RPC 服务的 sign_data 方法签名。启动钱包时加上 --rpc-bind-address 127.0.0.1:8081，并自行设定用户名和密码（--rpc-username、--rpc-password）。然后在同一台机器上运行此命令，将 USER 替换为该用户名。命令会提示输入密码。",
   sign_shell: "此命令适用于 Linux 或 macOS 的 shell。在 Windows 上请使用 WSL 或 Git Bash。",
