@@ -50,7 +50,7 @@ const hasWorked = (world, address) =>
 
 async function begin(page, world) {
   await page.goto(world.balancer.url);
-  await link(page, "Account").click();
+  await link(page, "Log in").click();
   await button(page, "Log in").waitFor();
   await look(page, "account_login");
   await link(page, "Create an account").click();
@@ -58,7 +58,10 @@ async function begin(page, world) {
   await field(page, "Username").fill("farm");
   await field(page, "Password").fill("short");
   await button(page, "Create account").click();
-  await page.getByRole("alert").getByText(/15/).waitFor();
+  await page
+    .getByRole("alert")
+    .getByText(/another password/)
+    .waitFor();
   await look(page, "account_register");
   await register(page, world, " Farm ");
   await page.getByText("No addresses yet").waitFor();
@@ -83,7 +86,7 @@ async function begin(page, world) {
 async function share(page, world) {
   await hasWorked(world, ALICE);
   await register(page, world, "sharing", ALICE);
-  await link(page, "Tokens and links").click();
+  await link(page, "Settings").click();
   const token = await makeKey(page, "Token name", "monitoring");
   const url = await makeKey(page, "Link name", "<b>caretaker</b>");
   await look(page, "account_access");
@@ -102,7 +105,7 @@ async function share(page, world) {
     assert.equal(await addresses.getByRole("button").count(), 0);
     assert.equal(await button(guest, "Track").count(), 0);
     await look(guest, "account_shared");
-    await link(guest, "Groups").click();
+    await link(guest, "Workers").click();
     await guest.getByText("garage").first().waitFor();
     await confirm(page, "Revoke", "<b>caretaker</b>");
     await guest.reload();
@@ -139,7 +142,7 @@ async function passkey(page, world) {
     },
   });
   await register(page, world, "passkey");
-  await link(page, "Security").click();
+  await link(page, "Settings").click();
   await field(page, "Device name").fill("Laptop");
   await button(page, "Add passkey").click();
   await takeCodes(page);
@@ -177,7 +180,8 @@ async function own(page, world) {
   await button(page, "Sign with wallet").waitFor();
   await look(page, "account_proof");
   await button(page, "Sign with wallet").click();
-  await page.getByRole("link", { name: "Settings" }).click();
+  await page.getByRole("cell", { name: "Owned" }).waitFor();
+  await link(page.locator("main"), "Payouts").click();
   await field(page, "Minimum payout (XEL)").fill("6000");
   await page.keyboard.press("Enter");
   await until(
@@ -185,7 +189,6 @@ async function own(page, world) {
     async () =>
       (await minerAt(world, address))?.preferences.own_threshold_atomic === "600000000000",
   );
-  await link(page, "Go to account").click();
   await logOut(page);
 
   await link(page, "Forgot your password?").click();
@@ -202,12 +205,12 @@ async function own(page, world) {
   await sendCode(page, codes[0]);
   await page.getByRole("alert").waitFor();
   await sendCode(page, ` ${codes[1].toUpperCase()} `);
-  await link(page, "Security").click();
+  await link(page, "Settings").click();
   await page.getByText("8 codes left").waitFor();
 }
 
 async function setUpApp(page, lookAt = () => {}) {
-  await link(page, "Security").click();
+  await link(page, "Settings").click();
   await button(page, "Set up app").click();
   const secret = await dialog(page).locator("code").textContent();
   await lookAt(page, "account_totp");
@@ -237,7 +240,7 @@ async function leave(page, world) {
   await link(page, "Go to login").click();
   await sendPassword(page, "leaving", NEW_PASSWORD);
 
-  await link(page, "Your data").click();
+  await link(page, "Settings").click();
   const [file] = await Promise.all([
     page.waitForEvent("download"),
     button(page, "Download my data").click(),

@@ -5,6 +5,7 @@ import { after, before, test } from "node:test";
 import { violations } from "./look.mjs";
 import { button, field, link, register, visit } from "./person.mjs";
 import { json, startMiner, startWallet, until } from "./pool.mjs";
+import { checkStatement } from "./statement.mjs";
 import { offerWallet, signWith } from "./wallet.mjs";
 
 const EMAIL = "seller@example.org";
@@ -56,9 +57,11 @@ async function sell(page, world, wallet) {
   await button(page, "Get message to sign").click();
   await button(page, "Sign with wallet").click();
 
-  await link(page, "Payout method").click();
+  await page.getByRole("cell", { name: "Owned" }).waitFor();
+  await link(page.locator("main"), "Payouts").click();
   await field(page, "Receive payouts by").selectOption("paypal");
-  const terms = await Promise.all(["Price of 1 XEL", "Spread", "Fee"].map(fact));
+  await page.getByText("1 XEL pays you $98.00 now").waitFor();
+  const terms = await Promise.all(["Price of 1 XEL", "Exchange fee", "Payment fee"].map(fact));
   assert.deepEqual(terms, ["100 USD", "2%", "0% + 0.25 USD"]);
   await field(page, "PayPal email address").fill(EMAIL);
   await button(page, "Confirm PayPal").click();
@@ -66,7 +69,7 @@ async function sell(page, world, wallet) {
   await button(page, "Review and sign").click();
   await button(page, "Get message to sign").click();
   await button(page, "Sign with wallet").click();
-  await page.getByText(/^This payout method takes effect/).waitFor();
+  await page.getByText(/^Wallet now, PayPal from /).waitFor();
   assert.ok(signed.at(-1).includes(`send your payouts to PayPal ${EMAIL}.`), signed.at(-1));
   const confirmation = [wallet.address, `--account=${EMAIL}`, "--reason=test"];
   await pool.run(["gateway", "confirm-destination", pool.config(1), ...confirmation]);
@@ -78,7 +81,9 @@ async function sell(page, world, wallet) {
   await link(page, "Receipt #1").click();
   await page.locator("[data-print]").getByText("Paid", { exact: true }).waitFor();
   // The first sale to a destination is limited to 20 USD.
-  const amounts = await Promise.all(["Value after spread", "Fee", "Payment"].map(fact));
+  const amounts = await Promise.all(
+    ["Value after exchange fee", "Payment fee", "Payment"].map(fact),
+  );
   assert.deepEqual(amounts, ["20.00 USD", "0.25 USD", "19.75 USD"]);
   assert.deepEqual(await violations(page), []);
   await page.emulateMedia({ media: "print" });
@@ -88,6 +93,14 @@ async function sell(page, world, wallet) {
   const csv = await pool.run(["gateway", "export", pool.config(1), await monthOfSale(page)]);
   assert.match(csv, /,paid,1,.*,20\.00,0\.25,19\.75,/);
   assert.ok(!csv.includes(EMAIL));
+
+  await page.emulateMedia({ media: "screen" });
+  const rows = await checkStatement(page, world, wallet.address);
+  const sale = rows.filter(({ entry }) => entry.startsWith("PayPal payment #1 "));
+  assert.equal(sale.length, 1);
+  assert.ok(sale[0].amount < 0n);
+  await page.getByRole("tab", { name: "Payouts" }).click();
+  await page.locator('td[data-label="Method"]').getByText("PayPal").first().waitFor();
 }
 
 function monthOfSale(page) {

@@ -28,7 +28,7 @@ async function submit(page, name) {
 }
 
 async function groupWorkers(page, look) {
-  await link(page, "Groups").click();
+  await link(page, "Workers").click();
   await button(page, "New group").click();
   await field(page, "Name").fill("Home");
   await field(page, "Name prefix").fill("GAR*, shed-");
@@ -44,14 +44,13 @@ async function groupWorkers(page, look) {
   await button(page, "Move").click();
   await row(page, "Workers", "By the <b>boiler</b>").getByText("Home").waitFor();
 
-  await link(region(page, "Groups"), "Home").click();
-  await page.getByText("2 of 2").waitFor();
-  await region(page, "Earnings").getByText("Today so far").waitFor();
+  await page.getByRole("link", { name: /^Home 2 of 2/ }).click();
+  await region(page, "Earnings").getByText("Total").waitFor();
   await look(page, "account_group");
 }
 
 async function addMailbox(page, world) {
-  await link(page, "Notifications").click();
+  await link(page, "Alerts").click();
   await button(page, "Add channel").click();
   await choice(page, "Channel type").selectOption("mail");
   await field(page, "Email address").fill(` ${MAILBOX} `);
@@ -80,7 +79,7 @@ async function chooseNotices(page) {
 async function hearOfLogIn(page, world) {
   await logOut(page);
   await sendPassword(page, "farm");
-  await link(page, "Notifications").click();
+  await link(page, "Alerts").click();
   await world.mailbox.find(MAILBOX, /account\/security/);
   // Emails from earlier releases link to the former URL.
   await page.goto(new URL("/account/notices", page.url()).href);

@@ -87,7 +87,8 @@ async function refer(page, world) {
   await Promise.all([address, ALICE].map((one) => hasPaidFee(world, one))).finally(stopMiner);
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await register(page, world, "referring", ALICE);
-  await link(page, "Fees and referrals").click();
+  await link(page.locator("main"), "Payouts").click();
+  await page.getByText("Fees and referrals", { exact: true }).click();
   await button(page, "Create referral code").click();
   // The confirmation lasts two seconds, so the page records that it has appeared.
   await page.evaluate(() =>
@@ -121,7 +122,8 @@ async function arrive(page, world, url) {
 
   await page.context().clearCookies();
   await page.goto(`${world.balancer.url}/miner/${wallet.address}`);
-  await link(page, "Prove ownership and apply the code").click();
+  await page.getByRole("tab", { name: "Settings" }).click();
+  await page.getByText("You were referred").waitFor();
   await sign(page);
   assert.equal(await field(page, "Referral code or link").inputValue(), code);
   await look(page, "incentives_bind");
@@ -145,7 +147,7 @@ async function passMidnight(world) {
 
 async function recompute(page, world) {
   await page.goto(`${world.balancer.url}/miner/${ALICE}`);
-  await link(page, "your fee is 1.5%").click();
+  await link(region(page, "Earned in 24 h"), "1.5%").click();
   await page.getByText(/of 30 days: 2\d days to go/).waitFor();
   const product = await cell(page, "Fees × rebate rate");
   assert.match(product, / × 25%$/);
@@ -159,12 +161,12 @@ async function recompute(page, world) {
   assert.ok(part > 0n);
   assert.equal(part, (atomic(pot) * BigInt(work)) / BigInt(all));
 
-  await page.getByRole("tab", { name: "Statement" }).click();
+  await page.getByRole("tabpanel").getByText("Statement", { exact: true }).click();
   const line = (name) => page.getByRole("row", { name }).first();
   assert.equal(atomic((await cell(line(/^Rebate/), "Amount")).slice(1)), rebate);
   assert.equal(atomic((await cell(line(/^Bonus/), "Amount")).slice(1)), part);
   await look(page, "incentives_statement");
-  await page.getByRole("tab", { name: "Fees" }).click();
+  await page.getByRole("tabpanel").getByText("Fees", { exact: true }).click();
   await region(page, "Bonuses").waitFor();
   await look(page, "incentives_miner");
 

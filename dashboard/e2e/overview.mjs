@@ -25,7 +25,7 @@ async function overview(page, world) {
   await page.goto(`${world.balancer.url}/account`);
   await button(page, "Log in").waitFor();
   await register(page, world, "overview", ALICE);
-  await region(page, "Earnings").getByText("Today so far").waitFor();
+  await region(page, "Earnings").getByText("Total").waitFor();
   await region(page, "Recent payouts").locator("[aria-busy]").waitFor({ state: "detached" });
   assert.deepEqual(await page.locator("main").getByRole("alert").allTextContents(), []);
   const tabs = await page.getByRole("navigation", { name: "Account sections" }).boundingBox();
@@ -48,7 +48,7 @@ async function flightSheet(page, world) {
   await page.goto(`${world.balancer.url}/start?address=${ALICE}`);
   await page.getByText("HiveOS", { exact: true }).click();
   await region(page, "Flight sheet")
-    .locator("code", { hasText: "--wallet %WAL% --worker-name %WORKER_NAME%" })
+    .locator("code", { hasText: "--wallet %WAL%.%WORKER_NAME%" })
     .waitFor();
   await look(page, "start_hiveos");
 }

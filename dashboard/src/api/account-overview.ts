@@ -2,7 +2,7 @@
 
 import { keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
-import { dataOf } from "./client";
+import { dataOf, client as publicClient } from "./client";
 import { privateClient as client } from "./private";
 import type { SeriesStep } from "./queries";
 
@@ -27,3 +27,13 @@ export const accountPayoutsQuery = queryOptions({
   queryKey: ["account", "payouts"],
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payouts`, { signal })),
 });
+
+/** An address's latest payments through gateways, which the account's payouts do not include. */
+export const recentSalesQuery = (address: string, limit: number) =>
+  queryOptions({
+    queryKey: ["account", "recent-sales", address, limit],
+    queryFn: ({ signal }) => {
+      const params = { path: { address }, query: { limit } };
+      return dataOf(publicClient.GET("/api/v1/miners/{address}/sales", { params, signal }));
+    },
+  });

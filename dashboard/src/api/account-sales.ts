@@ -1,9 +1,9 @@
 // How an account's addresses are paid, and its sales to the pool.
 
-import { queryOptions, useQuery } from "@tanstack/react-query";
+import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
-import { pagesBack, poolQuery } from "./queries";
+import { pagesBack } from "./queries";
 import type { components } from "./schema";
 
 const ACCOUNT = "/api/v1/account";
@@ -14,16 +14,6 @@ type Schemas = components["schemas"];
 export type Terms = Schemas["GatewayTerms"];
 export type PayoutMethod = Schemas["PayoutMethod"];
 export type Sale = Schemas["SaleReceipt"];
-
-/** Whether the pool offers a gateway or has made sales, whose receipts must stay reachable. */
-export function useHasSales(): boolean {
-  const { data } = useQuery({
-    ...poolQuery,
-    select: ({ settings, accounts }) =>
-      settings?.has_gateways || [accounts?.sold_atomic, accounts?.selling_atomic].some(Number),
-  });
-  return data === true;
-}
 
 export const payoutMethodsQuery = queryOptions({
   queryKey: ["account", "payout-methods"],

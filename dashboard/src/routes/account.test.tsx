@@ -9,6 +9,7 @@ import { learnBases, leaveBase } from "@/api/nodes";
 import SettingsTab from "@/features/miner/settings/tab";
 import { rules } from "@/lib/messages";
 import { entry, frame, ownData } from "@/lib/messages/account";
+import { errors } from "@/lib/messages/errors";
 import { login } from "@/lib/messages/login";
 import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
 import { type Answers, type Asked, problem, renderPage, serve } from "@/testing/render";
@@ -27,6 +28,7 @@ const TOO_OLD = problem(403, "step_up_required", "too old");
 const ANSWERS = {
   [`${API}/service`]: SERVICE,
   [`GET ${API}`]: { name: "farm", addresses: [] },
+  [`GET ${API}/security`]: { pending: [], passkeys: [], sessions: [], tokens: [], links: [] },
   [`GET ${API}/series`]: { items: [], step_ms: 600_000 },
   [`GET ${API}/earnings`]: { items: [] },
   [`GET ${API}/payouts`]: { items: [] },
@@ -80,7 +82,7 @@ test("a pool with accounts leads to them, and says what it keeps of them", async
 
 test("a change that wants a fresh proof is sent again after both factors, and not before", async () => {
   let isProved = false;
-  const { changes } = open("/account/data", {
+  const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: () => (isProved ? DONE : TOO_OLD),
     [`GET ${API}`]: () => (isProved ? LOGGED_OUT : { name: "farm" }),
     [`${API}/step-up`]: ({ body }: Asked) => {
@@ -96,20 +98,20 @@ test("a change that wants a fresh proof is sent again after both factors, and no
 });
 
 test("a wrong proof ends no session, and a declined one sends nothing again", async () => {
-  const { changes } = open("/account/data", {
+  const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: TOO_OLD,
     [`${API}/step-up`]: problem(401, "login_wrong", "not the password"),
   });
   await askToDelete();
   await enter(login.password, "wrong");
-  await screen.findByText(/not the password/);
+  await screen.findByText(errors.codes.login_wrong);
   fireEvent.click(screen.getByLabelText("Close"));
   await screen.findByText(login.stepUp.declined);
   expect(changes()).toEqual(["DELETE", "POST"]);
 });
 
 test("another name deletes nothing", async () => {
-  const { changes } = open("/account/data");
+  const { changes } = open("/account/settings");
   await askToDelete("barn");
   await screen.findByText(ownData.wrongName);
   expect(changes()).toEqual([]);
@@ -118,11 +120,11 @@ test("another name deletes nothing", async () => {
 test("a change whose answer is lost is sent once, and never to another origin", async () => {
   learnBases(["https://other.example"]);
   leaveBase("");
-  const { changes } = open("/account/data", {
+  const { changes } = open("/account/settings", {
     [`DELETE ${API}`]: () => Promise.reject(new TypeError("connection lost")),
   });
   await askToDelete();
-  await screen.findByText(login.outcomeUnknown);
+  await screen.findByText(errors.codes.outcome_unknown);
   expect(changes()).toEqual(["DELETE"]);
   const urls = vi.mocked(fetch).mock.calls.map(([url]) => String(url));
   const elsewhere = urls.filter((url) => url.includes("other.example"));
@@ -208,48 +210,13 @@ test.each([true, false])(
   },
 );
 
-test("the former URL of the notifications page redirects, before login too", async () => {
-  const { router } = open("/account/notices", { [`GET ${API}`]: LOGGED_OUT });
-  await screen.findByLabelText(login.password);
-  expect(router.state.location.pathname).toBe("/account/notifications");
-  expect(router.history.length).toBe(1);
-});
-
-test.each([
-  ["/account", frame.tabs.overview],
-  ["/account/workers", frame.tabs.workers],
-  ["/account/groups", frame.tabs.groups],
-  ["/account/notices", frame.tabs.notices],
-  ["/account/notifications", frame.tabs.notices],
-  ["/account/security", frame.tabs.security],
-])("an email's link to %s opens the tab %s", async (path, name) => {
-  const missing = ["contacts", "groups", "notices", "security", "workers"];
-  open(path, Object.fromEntries(missing.map((part) => [`GET ${API}/${part}`, 404])));
-  await screen.findByRole("link", { name, current: "page" });
-});
-
-test("funds in an open payout are shown in the totals and for the address", async () => {
-  const miner = {
-    hashrates: { ten_minutes: 0 },
-    workers: { active: 0, offline: 0 },
-    balance_atomic: "0",
-    immature_atomic: "0",
-    in_flight_atomic: "347000000",
-    paid_atomic: "43140000",
-  };
-  open("/account", {
-    [`GET ${API}`]: { name: "farm", addresses: [{ address: OWNED }] },
-    [`GET ${API}/addresses`]: { items: [{ address: OWNED, miner }] },
-  });
-  expect(await screen.findAllByText("3.4700 pending")).toHaveLength(2);
-});
-
 test.each([true, false])(
   "the header offers to log in unless logged in: %s",
   async (is_logged_in) => {
     open("/rules", { [`${API}/service`]: { ...SERVICE, is_logged_in } });
     await screen.findByText("How do I get an alert when a worker goes offline?");
-    expect(screen.queryByText("Log in", { selector: "header a" }) === null).toBe(is_logged_in);
+    const links = [...document.querySelectorAll("header a[href='/account']")];
+    expect(links.map((link) => link.textContent)).toEqual([is_logged_in ? "Account" : "Log in"]);
   },
 );
 
@@ -339,10 +306,10 @@ test("a rejected email address is corrected without a second registration", asyn
     [`POST ${API}/contacts`]: ({ body }: Asked) =>
       (body as { to: string }).to.includes("@")
         ? { id: 3, sending: { result: "sent" } }
-        : problem(400, "bad_body", "not an email address"),
+        : Response.json({ code: "bad_body", parameter: "to" }, { status: 400 }),
   });
   await enter("Email address", "typo");
-  await screen.findByText(/not an email address/);
+  await screen.findByText(errors.fields.to);
   await enter("Email address", "a@example.org");
   await screen.findByText(/Open the link in the email/);
   expect(asked.filter(({ method, path }) => method === "POST" && path === API)).toHaveLength(1);
@@ -359,6 +326,14 @@ test("the link of a verification email verifies once, and only after a login", a
   await screen.findByText(/The channel is verified/);
   const puts = asked.filter(({ method }) => method === "PUT");
   expect(puts.map(({ body }) => body)).toEqual([{ code: "01234567" }]);
+});
+
+test("a verification that fails can be tried again", async () => {
+  const responses = [problem(429, "too_many_requests", ""), DONE];
+  open("/account/verify#3.01234567", { [`PUT ${API}/contacts/3`]: () => responses.shift() });
+  await screen.findByText(errors.codes.too_many_requests);
+  fireEvent.click(screen.getByText("Try again"));
+  await screen.findByText(/The channel is verified/);
 });
 
 test("registering with an address without shares explains why it is not tracked", async () => {

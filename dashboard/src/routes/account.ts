@@ -1,7 +1,7 @@
 // The pages of accounts. Secrets of links stand in the fragment, which no server or proxy logs.
 
 import { createRoute, redirect } from "@tanstack/react-router";
-import { lazyPage, preloadedPage } from "@/app/lazy-page";
+import { preloadedPage } from "@/app/lazy-page";
 import { checkAddress } from "@/lib/address";
 import { RANGES } from "@/lib/range";
 import { rootRoute } from "./root";
@@ -9,7 +9,7 @@ import { checked, oneOf, whole } from "./search";
 
 const ofOverview = ({ range }: Record<string, unknown>) => checked({ range: oneOf(range, RANGES) });
 
-const ofGroups = ({ group, range }: Record<string, unknown>) =>
+const ofWorkers = ({ group, range }: Record<string, unknown>) =>
   checked({
     group: whole(group),
     range: oneOf(range, RANGES),
@@ -21,7 +21,6 @@ const ofAlerts = ({ track }: Record<string, unknown>) => {
   return checked({ track: check?.ok ? check.address : undefined });
 };
 
-const groupsPage = preloadedPage(() => import("@/features/account/groups/page"));
 const workersPage = preloadedPage(() => import("@/features/account/workers/page"));
 const overviewPage = preloadedPage(() => import("@/features/account/overview/page"));
 
@@ -50,13 +49,11 @@ const overview = createRoute({
   component: overviewPage,
 });
 
-const workers = createRoute({ getParentRoute: () => own, path: "workers", component: workersPage });
-
-const groups = createRoute({
+const workers = createRoute({
   getParentRoute: () => own,
-  path: "groups",
-  validateSearch: ofGroups,
-  component: groupsPage,
+  path: "workers",
+  validateSearch: ofWorkers,
+  component: workersPage,
 });
 
 const notices = createRoute({
@@ -66,45 +63,36 @@ const notices = createRoute({
   component: preloadedPage(() => import("@/features/account/notices/page")),
 });
 
-/** The page's former URL, which emails from earlier releases link to. */
-const formerNotices = createRoute({
-  getParentRoute: () => offered,
-  path: "notices",
-  beforeLoad: () => {
-    throw redirect({ to: "/account/notifications", replace: true });
-  },
-});
-
-const fees = createRoute({
-  getParentRoute: () => own,
-  path: "fees",
-  component: preloadedPage(() => import("@/features/account/fees/page")),
-});
-
 const payouts = createRoute({
   getParentRoute: () => own,
   path: "payouts",
-  validateSearch: ({ sale }: Record<string, unknown>) => checked({ sale: whole(sale) }),
-  component: lazyPage(() => import("@/features/account/payouts/page")),
+  validateSearch: ({ sale, view }: Record<string, unknown>) =>
+    checked({ sale: whole(sale), view: oneOf(view, ["fees"]) }),
+  component: preloadedPage(() => import("@/features/account/payouts/page")),
 });
 
-const security = createRoute({
+const settings = createRoute({
   getParentRoute: () => own,
-  path: "security",
-  component: preloadedPage(() => import("@/features/account/security/page")),
+  path: "settings",
+  component: preloadedPage(() => import("@/features/account/settings-page")),
 });
 
-const access = createRoute({
-  getParentRoute: () => own,
-  path: "access",
-  component: preloadedPage(() => import("@/features/account/access/page")),
-});
-
-const data = createRoute({
-  getParentRoute: () => own,
-  path: "data",
-  component: preloadedPage(() => import("@/features/account/data/page")),
-});
+/**
+ * A released URL, which emails and bookmarks link to. The query and the fragment are kept unless
+ * the target has its own: the fragment can hold the secret of a read-only link.
+ */
+function moved<Path extends string>(
+  path: Path,
+  target: { to: string; search?: Record<string, string>; hash?: string },
+) {
+  return createRoute({
+    getParentRoute: () => offered,
+    path,
+    beforeLoad: ({ location: { search, hash } }) => {
+      throw redirect({ search, hash, ...target, replace: true } as never);
+    },
+  });
+}
 
 const sharedOverview = createRoute({
   getParentRoute: () => shared,
@@ -116,14 +104,8 @@ const sharedOverview = createRoute({
 const sharedWorkers = createRoute({
   getParentRoute: () => shared,
   path: "workers",
+  validateSearch: ofWorkers,
   component: workersPage,
-});
-
-const sharedGroups = createRoute({
-  getParentRoute: () => shared,
-  path: "groups",
-  validateSearch: ofGroups,
-  component: groupsPage,
 });
 
 const register = createRoute({
@@ -165,20 +147,15 @@ const unsubscribe = createRoute({
 });
 
 export const accountRoutes = offered.addChildren([
-  own.addChildren([
-    overview,
-    workers,
-    groups,
-    notices,
-    verify,
-    security,
-    access,
-    data,
-    fees,
-    payouts,
-  ]),
-  shared.addChildren([sharedOverview, sharedWorkers, sharedGroups]),
-  formerNotices,
+  own.addChildren([overview, workers, payouts, notices, settings, verify]),
+  shared.addChildren([sharedOverview, sharedWorkers]),
+  moved("groups", { to: "/account/workers" }),
+  moved("shared/groups", { to: "/account/shared/workers" }),
+  moved("notices", { to: "/account/notifications" }),
+  moved("fees", { to: "/account/payouts", search: { view: "fees" } }),
+  moved("security", { to: "/account/settings" }),
+  moved("access", { to: "/account/settings", hash: "access" }),
+  moved("data", { to: "/account/settings", hash: "data" }),
   register,
   alerts,
   forgot,

@@ -11,8 +11,12 @@ import { checked, oneOf, whole } from "./search";
 
 type Search = Record<string, unknown>;
 const BLOCK_STATES = ["maturing", "settled", "orphaned"] as const;
-const MINER_TABS = ["workers", "rewards", "payouts", "statement", "fees", "settings"] as const;
+const MINER_TABS = ["workers", "earnings", "payouts", "settings"] as const;
+const EARNINGS_VIEWS = ["rewards", "statement", "fees"] as const;
 const ADDRESS_LENGTH_MAX = 512;
+
+const addressIn = (value: unknown) =>
+  typeof value === "string" && value.length <= ADDRESS_LENGTH_MAX ? value : undefined;
 
 const home = createRoute({
   getParentRoute: () => rootRoute,
@@ -24,19 +28,22 @@ const home = createRoute({
 const start = createRoute({
   getParentRoute: () => rootRoute,
   path: "/start",
-  validateSearch: ({ address }: Search) =>
-    checked({
-      address:
-        typeof address === "string" && address.length <= ADDRESS_LENGTH_MAX ? address : undefined,
-    }),
+  validateSearch: (search: Search) => checked({ address: addressIn(search.address) }),
   component: preloadedPage(() => import("@/features/start/page")),
 });
 
 const miner = createRoute({
   getParentRoute: () => rootRoute,
   path: "/miner/$address",
-  validateSearch: (search: Search) =>
-    checked({ range: oneOf(search.range, RANGES), tab: oneOf(search.tab, MINER_TABS) }),
+  validateSearch: ({ range, tab, view }: Search) => {
+    // Released links name a view of the earnings as a tab.
+    const viewAsTab = oneOf(tab, EARNINGS_VIEWS);
+    return checked({
+      range: oneOf(range, RANGES),
+      tab: oneOf(viewAsTab ? "earnings" : tab, MINER_TABS),
+      view: viewAsTab ?? oneOf(view, EARNINGS_VIEWS),
+    });
+  },
   component: preloadedPage(() => import("@/features/miner/page")),
 });
 
@@ -52,6 +59,13 @@ const blocks = createRoute({
   path: "/blocks",
   validateSearch: (search: Search) => checked({ state: oneOf(search.state, BLOCK_STATES) }),
   component: preloadedPage(() => import("@/features/blocks/page")),
+});
+
+const block = createRoute({
+  getParentRoute: () => rootRoute,
+  path: "/blocks/$hash",
+  validateSearch: (search: Search) => checked({ miner: addressIn(search.miner) }),
+  component: preloadedPage(() => import("@/features/blocks/block-page")),
 });
 
 const payouts = createRoute({
@@ -103,6 +117,7 @@ export const routeTree = rootRoute.addChildren([
   miner,
   worker,
   blocks,
+  block,
   payouts,
   bonus,
   calculator,

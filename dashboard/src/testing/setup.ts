@@ -47,6 +47,8 @@ Object.assign(globalThis, {
   },
 });
 
+Element.prototype.scrollIntoView = () => {};
+
 // The one that is open is the one with the attribute, which is all that tests look at.
 Object.assign(HTMLDialogElement.prototype, {
   showModal(this: HTMLDialogElement) {

@@ -1,10 +1,5 @@
 import type { ReactNode } from "react";
 
-/** Sections in one panel, whose own border stands for the first one's line. */
-export function Sections({ children }: { children: ReactNode }) {
-  return <div className="panel [&>section:first-of-type]:border-t-0">{children}</div>;
-}
-
 /** A few things that an account has; nothing while it has none. */
 export function Items({ children }: { children: ReactNode }) {
   return (

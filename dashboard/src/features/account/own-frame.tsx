@@ -3,11 +3,8 @@ import { Outlet } from "@tanstack/react-router";
 import { LogOut } from "lucide-react";
 import { use, useState } from "react";
 import { accountQuery, noteLoggedOut } from "@/api/account";
-import { accountIncentivesQuery } from "@/api/account-incentives";
-import { useHasSales } from "@/api/account-sales";
 import { useAction } from "@/api/action";
 import { door } from "@/api/door";
-import { useHasIncentives } from "@/api/incentives";
 import { useSessionLost, useStepUp } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { frame as words } from "@/lib/messages/account";
@@ -23,11 +20,9 @@ import { Waiting } from "./waiting";
 const TABS = [
   ["/account", words.tabs.overview],
   ["/account/workers", words.tabs.workers],
-  ["/account/groups", words.tabs.groups],
-  ["/account/notifications", words.tabs.notices],
-  ["/account/security", words.tabs.security],
-  ["/account/access", words.tabs.access],
-  ["/account/data", words.tabs.data],
+  ["/account/payouts", words.tabs.payouts],
+  ["/account/notifications", words.tabs.alerts],
+  ["/account/settings", words.tabs.settings],
 ] as const;
 
 /** Around the pages of one's own account. The log-in stands in their place, so that links hold. */
@@ -58,7 +53,6 @@ export default function OwnFrame() {
 
 function LoggedIn({ name }: { name: string }) {
   const leave = use(LeaveContext);
-  const tabs = useTabs();
   const stepUp = useStepUp();
   const logOut = useAction(door.logOut, {
     onDone: () => leave("left"),
@@ -72,23 +66,9 @@ function LoggedIn({ name }: { name: string }) {
         </Button>
       </PageTitle>
       <Problem>{logOut.error}</Problem>
-      <TabLinks tabs={tabs} />
+      <TabLinks tabs={TABS} />
       <Outlet />
       <StepUpDialog door={door} request={stepUp} />
     </div>
   );
-}
-
-/** What referrals have brought stays to be seen when the pool has ended its incentives. */
-function useTabs() {
-  const isOn = useHasIncentives();
-  const { data } = useQuery({ ...accountIncentivesQuery, enabled: !isOn });
-  const hasPast = data?.referrer || data?.addresses.some(({ referral }) => referral.binding);
-  const hasSales = useHasSales();
-  // Last, so that no other tab moves when they appear.
-  return [
-    ...TABS,
-    ...(hasSales ? [["/account/payouts", words.tabs.payouts] as const] : []),
-    ...(isOn || hasPast ? [["/account/fees", words.tabs.fees] as const] : []),
-  ];
 }

@@ -14,7 +14,6 @@ const REFRESH_MS = 60_000;
 const TABS = [
   ["/account/shared", words.tabs.overview],
   ["/account/shared/workers", words.tabs.workers],
-  ["/account/shared/groups", words.tabs.groups],
 ] as const;
 
 const isLink = (value: unknown): value is string =>

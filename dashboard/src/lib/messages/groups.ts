@@ -4,7 +4,7 @@ export const groups = {
   title: "Groups",
   note: "Organise workers from all your addresses by rack, room or customer. Groups do not affect mining or payouts.",
   ungrouped: "No group",
-  back: "All groups",
+  all: "All workers",
   missing: "This group no longer exists.",
   address: "Address",
   allAddresses: "All addresses",
@@ -13,7 +13,6 @@ export const groups = {
   unnamed: "(no name)",
   save: "Save",
   columns: {
-    group: "Group",
     working: "Online",
     rate: "Hashrate",
     shares: "Shares",
@@ -48,7 +47,6 @@ export const groups = {
     note: "The group’s portion of each day’s earnings (UTC), in proportion to its work.",
     shortened: "Days with too many credits to total are not shown.",
     none: "No earnings in this period",
-    today: "Today so far",
     sum: "Total",
   },
   workers: {
@@ -59,7 +57,7 @@ export const groups = {
     none: "No workers",
     noneYet: "Workers appear once one of your addresses has an accepted share.",
     noneInGroup:
-      "Select workers under All groups and move them here, or add a name prefix to this group.",
+      "Select workers under All workers and move them here, or add a name prefix to this group.",
     noneFound: "No workers match this search or filter.",
     select: (name: string) => `Select ${name}`,
     selectAll: "Select all shown",

@@ -2,14 +2,13 @@
 
 export const overview = {
   hashrate: "Hashrate, 10 min",
-  workers: "Online workers",
-  offline: (count: string) => `${count} offline`,
+  online: "Online workers",
+  offline: "Offline workers",
   estimate: "Estimated daily earnings",
   chart: "Hashrate",
   chartNote: "The total for all addresses in this account.",
   earningsNote: "Mining rewards, rebates and bonuses credited each day (UTC).",
   payouts: "Recent payouts",
-  payoutsNote: "Each address’s page lists all of its payouts.",
   otherCoins: "This account also has addresses in:",
   noPayouts: "No payouts yet",
   noPayoutsText: "An address is paid once its balance reaches the minimum payout.",

@@ -27,7 +27,7 @@ export default function Invited() {
   return (
     <InvitationNote code={referral.code} onDecline={forgetInvitation}>
       {canBind ? (
-        <Link to="/account/fees" className="link">
+        <Link to="/account/payouts" search={{ view: "fees" }} className="link">
           {words.toBind}
         </Link>
       ) : (

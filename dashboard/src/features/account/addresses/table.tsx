@@ -4,9 +4,10 @@ import { lazy, Suspense, useState } from "react";
 import { type FollowedAddress, removeAddress } from "@/api/account";
 import { usePrice } from "@/api/price";
 import { shortAddress } from "@/lib/address";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { followed as words } from "@/lib/messages/account";
+import { funds } from "@/lib/messages/funds";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
 import { State } from "@/ui/badge";
@@ -28,7 +29,7 @@ const COLUMNS = [
   { name: columns.standing },
   { name: columns.hashrate, isNumber: true },
   { name: columns.workers, isNumber: true },
-  { name: columns.balance, isNumber: true },
+  { name: funds.unpaid, isNumber: true },
   { name: columns.lastShare, isNumber: true },
 ];
 
@@ -66,7 +67,7 @@ export function AddressTable({
 }
 
 function Figures({ address, is_owned, miner }: FollowedAddress) {
-  const { pending } = fundsOf(miner ? [miner] : []);
+  const unpaid = miner && fundsOf([miner]).atomic.unpaid;
   const price = usePrice();
   return (
     <>
@@ -88,11 +89,10 @@ function Figures({ address, is_owned, miner }: FollowedAddress) {
       <td data-label={columns.workers} data-align="right">
         {formatCount(miner?.workers.active)}
       </td>
-      <td data-label={columns.balance} data-align="right">
+      <td data-label={funds.unpaid} data-align="right">
         <span>
-          {`${formatAmount(miner?.balance_atomic, { digits: 4 })} ${coin.symbol}`}
-          <Fiat atomic={miner?.balance_atomic} price={price} className="block" />
-          {pending && <span className="block text-[0.82rem] text-muted">{pending}</span>}
+          {`${formatShortAmount(unpaid)} ${coin.symbol}`}
+          <Fiat atomic={unpaid} price={price} className="block" />
         </span>
       </td>
       <td data-label={columns.lastShare} data-align="right">

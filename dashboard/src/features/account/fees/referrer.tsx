@@ -11,7 +11,7 @@ import {
 } from "@/api/account-incentives";
 import { useAction } from "@/api/action";
 import { useIncentives } from "@/api/incentives";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin, pageUrl } from "@/lib/coin";
 import { common } from "@/lib/messages";
 import { credits, referral as words } from "@/lib/messages/incentives";
@@ -59,7 +59,7 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
               <Stat label={words.came} value={formatCount(referrer.referred)} />
               <Stat
                 label={words.earned}
-                value={formatAmount(referrer.earned_atomic)}
+                value={formatShortAmount(referrer.earned_atomic)}
                 unit={coin.symbol}
               />
             </dl>

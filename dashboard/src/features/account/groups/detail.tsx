@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
-import { useState } from "react";
+import { type ReactNode, useState } from "react";
 import { useAction } from "@/api/action";
 import {
   deleteGroup,
@@ -12,12 +12,13 @@ import {
   type Within,
 } from "@/api/groups";
 import { useIsReadOnly } from "@/api/private";
+import { shortAddress } from "@/lib/address";
 import { worker } from "@/lib/messages";
 import { groups as words } from "@/lib/messages/groups";
 import { formatCount, formatPercent, hashrate } from "@/lib/number";
 import { RANGE_SERIES, type Range } from "@/lib/range";
 import { refusedOf } from "@/lib/worker";
-import { State } from "@/ui/badge";
+import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { RangeButtons } from "@/ui/chart/range";
 import { Dialog } from "@/ui/dialog";
@@ -27,15 +28,23 @@ import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-cha
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
 import { EarningsPanel } from "./earnings-panel";
+import { Working } from "./filter";
 import { GroupForm } from "./group-form";
-import { Prefixes, Working } from "./groups-panel";
 
 /** The node adds up every worker's spans: a larger group asks for longer ones. */
 const FINE_CHART_WORKERS_MAX = 400;
 const COARSER = { ten_minutes: "hour", hour: "day", day: "day" } as const;
 
-/** One group, as a worker's page shows a worker. */
-export default function GroupDetail({ group, within }: { group: Group; within: Within }) {
+/** A group's figures and history, around the list of its workers. */
+export default function GroupDetail({
+  group,
+  within,
+  children,
+}: {
+  group: Group;
+  within: Within;
+  children: ReactNode;
+}) {
   const { figures } = group;
   const { columns } = words;
   const earnings = useQuery(groupEarningsQuery(group.id, within));
@@ -61,6 +70,7 @@ export default function GroupDetail({ group, within }: { group: Group; within: W
           { label: columns.last, value: <When at_ms={figures.last_share_at_ms} /> },
         ]}
       />
+      {children}
       <Chart group={group} within={within} />
       <div className="grid gap-5 max-sm:gap-4 md:grid-cols-2">
         <EarningsPanel query={earnings} note={words.earnings.note} />
@@ -68,6 +78,17 @@ export default function GroupDetail({ group, within }: { group: Group; within: W
       </div>
     </>
   );
+}
+
+function Prefixes({ group }: { group: Group }) {
+  return group.prefixes.map(({ text, address }) => (
+    <Tag key={`${address} ${text}`}>
+      <span
+        translate="no"
+        className="whitespace-normal font-normal [overflow-wrap:anywhere]"
+      >{`${address ? `${shortAddress(address)} ` : ""}${text}*`}</span>
+    </Tag>
+  ));
 }
 
 function Changes({ group }: { group: Group }) {

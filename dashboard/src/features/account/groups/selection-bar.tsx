@@ -26,7 +26,7 @@ export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
   const action = useAction((change: WorkersChange) => changeWorkers(selected, change), {
     onDone: () => {
       onSelect([]);
-      // The button that has the focus is disabled without a selection.
+      // The button that has the focus disappears with the selection.
       all.current?.focus();
     },
   });
@@ -49,29 +49,30 @@ export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
       <span role="status" className="mr-auto font-medium">
         {!isNone && words.selected(formatCount(selected.length))}
       </span>
-      <div className="grid grid-cols-[minmax(0,14rem)_auto_auto] gap-2">
-        <SelectField
-          label={words.moveTo}
-          labelHidden
-          disabled={isNone}
-          value={target}
-          onChange={(event) => setTarget(event.target.value)}
-        >
-          <option value="">{words.choose}</option>
-          {groups.map(({ id, name }) => (
-            <option key={id} value={id}>
-              {name}
-            </option>
-          ))}
-          <option value={BY_PREFIX}>{words.byPrefix}</option>
-        </SelectField>
-        <Button disabled={isNone || target === ""} onClick={move}>
-          {words.move}
-        </Button>
-        <Button disabled={isNone} onClick={() => action.run({ is_cleared: !areCleared })}>
-          {areCleared ? words.restore : words.clear}
-        </Button>
-      </div>
+      {!isNone && (
+        <div className="grid grid-cols-[minmax(0,14rem)_auto_auto] gap-2">
+          <SelectField
+            label={words.moveTo}
+            labelHidden
+            value={target}
+            onChange={(event) => setTarget(event.target.value)}
+          >
+            <option value="">{words.choose}</option>
+            {groups.map(({ id, name }) => (
+              <option key={id} value={id}>
+                {name}
+              </option>
+            ))}
+            <option value={BY_PREFIX}>{words.byPrefix}</option>
+          </SelectField>
+          <Button disabled={target === ""} onClick={move}>
+            {words.move}
+          </Button>
+          <Button onClick={() => action.run({ is_cleared: !areCleared })}>
+            {areCleared ? words.restore : words.clear}
+          </Button>
+        </div>
+      )}
       <div className="w-full empty:hidden">
         <Problem>{action.error}</Problem>
       </div>

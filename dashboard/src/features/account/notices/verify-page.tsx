@@ -2,7 +2,9 @@ import { Link, useLocation } from "@tanstack/react-router";
 import { useEffect, useEffectEvent } from "react";
 import { useAction } from "@/api/action";
 import { confirmContact } from "@/api/notices";
+import { common } from "@/lib/messages";
 import { notices } from "@/lib/messages/notices";
+import { Button } from "@/ui/button";
 import { Note, Problem } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 
@@ -24,6 +26,11 @@ export default function VerifyPage() {
           <Problem>{error}</Problem>
         ) : (
           <Note>{verify.isDone ? words.done : words.busy}</Note>
+        )}
+        {code && verify.error && (
+          <Button className="w-fit" onClick={() => verify.run(code)}>
+            {common.retry}
+          </Button>
         )}
         <Link to="/account/notifications" className="link w-fit">
           {notices.unsubscribe.manage}

@@ -1,6 +1,7 @@
-import { screen } from "@testing-library/react";
+import { screen, waitFor, within } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
-import { renderPage, serve } from "@/testing/render";
+import { recorded } from "@/testing/recorded";
+import { type Answers, renderPage, serve } from "@/testing/render";
 import OverviewPage from "./page";
 
 const API = "/api/v1/account";
@@ -13,11 +14,17 @@ const miner = (estimated_day_atomic: string | null) => ({
   paid_atomic: "0",
   estimated_day_atomic,
 });
-const payout = { id: 4, status: "reserved", awaits_approval: true, transfer_atomic: "900000000" };
+const payout = {
+  id: 4,
+  reserved_at_ms: 2_000,
+  status: "reserved",
+  awaits_approval: true,
+  transfer_atomic: "900000000",
+};
 
 afterEach(() => vi.unstubAllGlobals());
 
-function open(miners: object[]) {
+function open(miners: object[], answers: Answers = {}) {
   const items = miners.map((one, place) => ({ address: `xet:${place}`, miner: one }));
   const asked = serve({
     [API]: { addresses: items },
@@ -25,34 +32,55 @@ function open(miners: object[]) {
     [`${API}/series`]: { items: [], step_ms: 600_000 },
     [`${API}/earnings`]: { items: [{ start_ms: 0, work: "1", earned_atomic: "125000000" }] },
     [`${API}/payouts`]: { items: [{ payout, transfer_atomic: "346000000" }] },
+    ...answers,
   });
   renderPage(<OverviewPage />);
   return asked;
 }
 
-const stat = (label: string) =>
-  screen.getByText(label, { selector: "dt span" }).closest("div")?.querySelector("dd")?.textContent;
+const card = (name: string) => screen.getByRole("region", { name }).textContent;
+const row = (label: string) =>
+  screen.getByText(label, { selector: "dt" }).nextElementSibling?.textContent;
 
 test("the totals cover all addresses, including funds in open payouts", async () => {
   open([miner("20000000"), miner("5000000")]);
-  await screen.findByText("3.4700 pending");
-  expect(stat("Hashrate, 10 min")).toBe("3.00kH/s");
-  expect(stat("Online workers")).toBe("42 offline");
-  expect(stat("Balance")).toBe("0.2000XEL");
-  expect(stat("Estimated daily earnings")).toBe("0.2500XEL");
-  await screen.findByText("1.2500 XEL");
+  await screen.findByText("3.67");
+  expect(card("Hashrate, 10 min")).toContain("3.00kH/s");
+  expect(["Online workers", "Offline workers"].map(row)).toEqual(["4", "2"]);
+  expect(["Confirming", "Ready", "Sending"].map(row)).toEqual(["0.00 XEL", "0.20 XEL", "3.47 XEL"]);
+  expect(row("Estimated daily earnings")).toBe("0.25 XEL");
+  expect(screen.getAllByText("1.835 XEL")).toHaveLength(2);
+  await screen.findByTitle("1.25000000");
 });
 
-test("a payout shows the account's amount and not the whole transaction's", async () => {
-  open([miner(null)]);
-  await screen.findByText("3.4600 XEL");
-  expect(document.body.textContent).not.toContain("9.0000");
+test("the totals have fiat values", async () => {
+  const price = { currency: "USD", price_nano: "100000000000", expires_at_ms: 9e15 };
+  const pool = { ...recorded("/api/v1/pool"), price };
+  open([{ ...miner(null), paid_atomic: "200000000" }], { "/api/v1/pool": pool });
+  await waitFor(() => expect(card("Unpaid")).toContain("$183.50"));
+  expect(card("Total paid")).toContain("$200.00");
+});
+
+test("recent payouts show the account's amounts, with PayPal among them by time", async () => {
+  const sale = { id: 1, provider: "paypal", status: "paid", amount_atomic: "50000000" };
+  const items = [3_000, 1_000].map((reserved_at_ms) => ({ ...sale, reserved_at_ms }));
+  const asked = open([{ ...miner(null), sold_atomic: "100000000" }, miner(null)], {
+    "/api/v1/miners/xet:0/sales": { items },
+  });
+  await screen.findAllByText("PayPal");
+  const rows = within(screen.getByRole("region", { name: "Recent payouts" })).getAllByRole("row");
+  expect(rows.slice(1).map(({ textContent }) => textContent)).toEqual([
+    expect.stringMatching(/^PayPal.*0\.50 XELPaid$/),
+    expect.stringMatching(/^Wallet.*3\.46 XELAwaiting approval$/),
+    expect.stringMatching(/^PayPal/),
+  ]);
+  expect(asked.filter(({ path }) => path.endsWith("/sales"))).toHaveLength(1);
 });
 
 test("a missing estimate is not shown as zero", async () => {
   open([miner(null)]);
-  await screen.findAllByText("1.7350 pending");
-  expect(stat("Estimated daily earnings")).toBe("–XEL");
+  await screen.findByText("1.835");
+  expect(row("Estimated daily earnings")).toBe("–");
 });
 
 test("an account without addresses is only asked to add one", async () => {

@@ -34,7 +34,7 @@ export default function OverviewPage() {
         <>
           {!query.isLoadingError && <Totals items={query.data?.items} />}
           <AccountChart />
-          <div className="grid gap-5 max-sm:gap-4 md:grid-cols-2">
+          <div className="grid gap-5 max-sm:gap-4 lg:grid-cols-[2fr_3fr]">
             <Earnings />
             <RecentPayouts />
           </div>

@@ -1,55 +1,39 @@
-import { useQuery } from "@tanstack/react-query";
-import { accountPayoutsQuery } from "@/api/account-overview";
+import { useQueries, useQuery } from "@tanstack/react-query";
+import { addressesQuery } from "@/api/account";
+import { accountPayoutsQuery, recentSalesQuery } from "@/api/account-overview";
 import { useLinks } from "@/api/links";
-import type { MinerPayout } from "@/api/types";
-import { formatAmount } from "@/lib/amount";
-import { coin } from "@/lib/coin";
 import { overview as words } from "@/lib/messages/overview";
-import { Empty, Loaded, Panel } from "@/ui/panel";
-import { Hash } from "@/ui/pool/hash";
-import { PayoutState } from "@/ui/pool/payout-state";
-import { When } from "@/ui/when";
+import { Empty, Failed, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { mergePayouts, PayoutRows } from "@/ui/pool/payout-history";
 
-/** As many as fit beside a week of earnings. */
+/** As many as fit beside the earnings. */
 const SHOWN_MAX = 5;
 
+/** The latest payouts of all addresses, on chain and through gateways. */
 export function RecentPayouts() {
   const query = useQuery(accountPayoutsQuery);
+  const { transaction } = useLinks();
+  const sellers = (useQuery(addressesQuery).data?.items ?? []).filter(({ miner }) =>
+    [miner?.sold_atomic, miner?.selling_atomic].some(Number),
+  );
+  const sales = useQueries({
+    queries: sellers.map(({ address }) => recentSalesQuery(address, SHOWN_MAX)),
+  });
+  const failed = sales.find(({ isLoadingError }) => isLoadingError);
+  const skeleton = <RowsSkeleton rows={SHOWN_MAX} cells={1} />;
   return (
-    <Panel title={words.payouts} note={words.payoutsNote}>
-      <Loaded query={query} skeleton={<span className="skeleton h-20 w-full" />}>
-        {({ items }) =>
-          items.length === 0 ? (
-            <Empty title={words.noPayouts}>{words.noPayoutsText}</Empty>
-          ) : (
-            <ul className="divide-y divide-line">
-              {items.slice(0, SHOWN_MAX).map((item) => (
-                <Row key={item.payout.id} {...item} />
-              ))}
-            </ul>
-          )
-        }
+    <Panel title={words.payouts} flush>
+      <Loaded query={query} skeleton={skeleton}>
+        {({ items }) => {
+          if (failed) return <Failed error={failed.error} onRetry={failed.refetch} />;
+          if (sales.some(({ isPending }) => isPending)) return skeleton;
+          const sold = sales.flatMap(({ data }) => data?.items ?? []);
+          const rows = mergePayouts(items, sold).slice(0, SHOWN_MAX);
+          if (rows.length === 0)
+            return <Empty title={words.noPayouts}>{words.noPayoutsText}</Empty>;
+          return <PayoutRows rows={rows} explorer={transaction} />;
+        }}
       </Loaded>
     </Panel>
-  );
-}
-
-function Row({ payout, transfer_atomic }: MinerPayout) {
-  const { transaction } = useLinks();
-  return (
-    <li className="py-1.5">
-      <div className="flex flex-wrap items-center justify-between gap-x-4">
-        <span className="font-medium">
-          {formatAmount(transfer_atomic, { digits: 4 })} {coin.symbol}
-        </span>
-        <PayoutState payout={payout} />
-      </div>
-      <div className="flex items-center justify-between gap-x-4 text-sm text-muted">
-        <When at_ms={payout.reserved_at_ms} />
-        {payout.tx_hash && (
-          <Hash hash={payout.tx_hash} url={transaction(payout.tx_hash)} kind="transaction" />
-        )}
-      </div>
-    </li>
   );
 }

@@ -11,14 +11,16 @@ import {
 } from "@/api/account-sales";
 import { useAction } from "@/api/action";
 import { requestDestinationChallenge, signDestination } from "@/api/ownership";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
+import { formatFiat } from "@/lib/fiat";
 import { sales as words } from "@/lib/messages/sales";
 import { formatBasisPoints } from "@/lib/number";
 import { formatMoney, formatSalePrice, PROVIDERS } from "@/lib/sale";
-import { formatAbsolute } from "@/lib/time";
+import { formatMoment } from "@/lib/time";
 import { trimmed } from "@/lib/typed";
 import { Button } from "@/ui/button";
+import { Disclosure } from "@/ui/disclosure";
 import { SelectField, TextField } from "@/ui/field";
 import { Form, Note, Problem } from "@/ui/form";
 import { Panel } from "@/ui/panel";
@@ -32,20 +34,23 @@ export function MethodPanel({ method, terms }: Props) {
   const { address, provider, destination } = method;
   const queryClient = useQueryClient();
   const current = provider ?? "wallet";
-  const [chosen, choose] = useState(readOnboarding()?.address === address ? "stripe" : current);
+  const isOnboarding = readOnboarding()?.address === address;
+  const [chosen, choose] = useState(isOnboarding ? "stripe" : current);
   const choices = new Set([...(terms?.providers ?? []), ...(provider ? [provider] : [])]);
   const isOffered = terms?.providers.some((offered) => offered === chosen);
-  const shownTerms = terms && isOffered && <TermsList terms={terms} />;
+  const shownTerms = terms && isOffered && <Offer terms={terms} />;
   return (
     <Panel title={words.title}>
-      <div className="grid gap-x-12 gap-y-5 md:grid-cols-2">
+      <div className="flex flex-col gap-4">
         <div className="flex min-w-0 flex-col gap-3">
-          <Facts
-            facts={[
-              [words.current, provider ? PROVIDERS[provider] : words.wallet],
-              [words.destination, destination && <Verbatim>{destination}</Verbatim>],
-            ]}
-          />
+          <p>
+            <span className="figure block text-[1.22rem]">{currentOf(method)}</span>
+            {destination && (
+              <span className="text-sm text-muted [overflow-wrap:anywhere]">
+                <Verbatim>{destination}</Verbatim>
+              </span>
+            )}
+          </p>
           {method.awaits_signature ? (
             <UnsignedDestination
               request={() => requestDestinationChallenge(address)}
@@ -53,45 +58,61 @@ export function MethodPanel({ method, terms }: Props) {
               reload={() => queryClient.invalidateQueries({ queryKey: ["account"] })}
             />
           ) : (
-            <Note>{statusOf({ method, terms })}</Note>
+            provider && <Note>{statusOf({ method, terms })}</Note>
           )}
-          {dependsOnGateway(method) && <Note>{words.insteadOfWaiting}</Note>}
-        </div>
-        <div className="flex min-w-0 flex-col gap-3.5">
-          <SelectField
-            label={words.choice}
-            value={chosen}
-            onChange={(event) => choose(event.target.value as typeof chosen)}
-          >
-            <option value="wallet">{words.wallet}</option>
-            {[...choices].map((choice) => (
-              <option key={choice} value={choice}>
-                {PROVIDERS[choice]}
-              </option>
-            ))}
-          </SelectField>
-          {chosen === "wallet" && provider && <WalletForm address={address} />}
-          {chosen === "paypal" && shownTerms && (
-            <PayPalForm address={address}>{shownTerms}</PayPalForm>
-          )}
-          {chosen === "stripe" && shownTerms && (
-            <StripeForm address={address}>{shownTerms}</StripeForm>
+          {dependsOnGateway(method) && (
+            <p className="text-sm text-muted">{words.insteadOfWaiting}</p>
           )}
         </div>
+        <Disclosure title={words.change} isOpen={!provider || isOnboarding}>
+          <div className="flex min-w-0 flex-col gap-3.5">
+            <SelectField
+              label={words.choice}
+              value={chosen}
+              onChange={(event) => choose(event.target.value as typeof chosen)}
+            >
+              <option value="wallet">{words.wallet}</option>
+              {[...choices].map((choice) => (
+                <option key={choice} value={choice}>
+                  {PROVIDERS[choice]}
+                </option>
+              ))}
+            </SelectField>
+            {chosen === "wallet" && provider && <WalletForm address={address} />}
+            {chosen === "paypal" && shownTerms && (
+              <PayPalForm address={address}>{shownTerms}</PayPalForm>
+            )}
+            {chosen === "stripe" && shownTerms && (
+              <StripeForm address={address}>{shownTerms}</StripeForm>
+            )}
+          </div>
+        </Disclosure>
       </div>
     </Panel>
   );
 }
 
+/** The method that is paid now, which is the wallet until a chosen provider takes effect. */
+function currentOf({
+  provider,
+  awaits_signature,
+  effective_at_ms,
+  obstacle,
+}: PayoutMethod): string {
+  if (!provider || obstacle === "not_offered") return words.wallet;
+  const name = PROVIDERS[provider];
+  if (awaits_signature) return words.walletUntilSigned(name);
+  return effective_at_ms ? words.walletUntil(name, formatMoment(effective_at_ms)) : name;
+}
+
 function statusOf({ method, terms }: Props): string {
   const { quote, effective_at_ms, obstacle } = method;
-  if (effective_at_ms) return words.pending(formatAbsolute(effective_at_ms));
+  if (effective_at_ms) return words.pending;
   if (quote && terms) {
-    const coins = `${formatAmount(quote.amount_atomic)} ${coin.symbol}`;
+    const coins = `${formatShortAmount(quote.amount_atomic)} ${coin.symbol}`;
     return words.due(coins, formatMoney(quote.net, terms.currency));
   }
-  const code = method.provider ? (obstacle ?? "") : "no_destination";
-  return words.obstacles[code] ?? words.obstacles.paused;
+  return words.obstacles[obstacle ?? ""] ?? words.obstacles.paused;
 }
 
 /** A due sale counts too, because only the leader knows whether the provider is reachable. */
@@ -100,27 +121,37 @@ function dependsOnGateway({ quote, obstacle, awaits_signature }: PayoutMethod): 
   return Boolean(quote) || ["paused", "no_price", "daily_limit"].includes(obstacle ?? "");
 }
 
-function TermsList({ terms }: { terms: Terms }) {
+/** What a coin pays now, with the terms folded below it. */
+function Offer({ terms }: { terms: Terms }) {
   const { currency, price_nano } = terms;
   const money = (value: string) => formatMoney(value, currency);
+  const kept = BigInt((10_000 - terms.spread_bps) * (10_000 - terms.fee_bps));
+  const net_nano = price_nano && (BigInt(price_nano) * kept) / 100_000_000n;
   return (
-    <>
-      <Facts
-        facts={[
-          [
-            words.price(coin.symbol),
-            price_nano ? formatSalePrice(price_nano, currency) : words.noPrice,
-          ],
-          [words.spread, formatBasisPoints(terms.spread_bps)],
-          [words.fee, `${formatBasisPoints(terms.fee_bps)} + ${money(terms.fixed_fee)}`],
-          [words.minimum, money(terms.minimum)],
-          [words.firstMaximum, money(terms.first_maximum)],
-          [words.maximum, money(terms.maximum)],
-          [words.dailyLimit, money(terms.daily_limit)],
-        ]}
-      />
-      <p className="text-sm text-muted">{words.howItWorks}</p>
-    </>
+    <div>
+      <p className="font-semibold">
+        {typeof net_nano === "bigint"
+          ? words.pays(coin.symbol, formatFiat(Number(net_nano) / 1e9, currency, 4))
+          : words.paysUnknown}
+      </p>
+      <p className="text-sm text-muted">
+        {Number(terms.fixed_fee) > 0 && `${words.lessFee(money(terms.fixed_fee))} `}
+        {words.paidFrom(money(terms.minimum))}
+      </p>
+      <Disclosure title={words.terms}>
+        <Facts
+          facts={[
+            [words.price(coin.symbol), price_nano && formatSalePrice(price_nano, currency)],
+            [words.spread, formatBasisPoints(terms.spread_bps)],
+            [words.fee, `${formatBasisPoints(terms.fee_bps)} + ${money(terms.fixed_fee)}`],
+            [words.firstMaximum, money(terms.first_maximum)],
+            [words.maximum, money(terms.maximum)],
+            [words.dailyLimit, money(terms.daily_limit)],
+          ]}
+        />
+        <p className="mt-1.5 text-sm text-muted">{words.howItWorks}</p>
+      </Disclosure>
+    </div>
   );
 }
 

@@ -1,7 +1,9 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { sales as words } from "@/lib/messages/sales";
-import { OF_OWNED, OWNED } from "@/testing/owner";
+import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
+import { recorded } from "@/testing/recorded";
 import { type Answers, problem, renderPage, serve } from "@/testing/render";
 import { readOnboarding, storeOnboarding } from "./onboarding";
 import PayoutsPage from "./page";
@@ -27,6 +29,10 @@ const TERMS = {
 
 function show(method: object, terms: object | null, answers: Answers = {}, path = "/") {
   const asked = serve({
+    [API]: { addresses: [{ address: OWNED, is_owned: true }] },
+    [`${API}/incentives`]: { addresses: [], referrer: null },
+    [`${OF_OWNED}/settings`]: settingsOf(),
+    [`${OF_OWNED}/payouts`]: { items: [], next_before: null },
     [`${API}/payout-methods`]: () => ({ terms, items: [{ address: OWNED, ...method }] }),
     [`${API}/addresses`]: { items: [], next_before: null },
     ...answers,
@@ -46,17 +52,15 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
       Object.assign(method, { provider: "paypal", destination: "a@b.org", effective_at_ms: 1e12 }),
   });
   await choose("paypal");
-  const names = [words.price("XEL"), words.spread, words.fee, words.minimum, words.dailyLimit];
-  expect(names.map(fact)).toEqual([
-    "0.050123 USD",
-    "2%",
-    "1% + 0.25 USD",
-    "5.00 USD",
-    "2,000.00 USD",
-  ]);
+  // 0.050123 less 2% and then 1%.
+  expect(screen.getByText("1 XEL pays you $0.04863 now").closest("details")).toBeNull();
+  screen.getByText("Each payment costs 0.25 USD. The minimum payment is 5.00 USD.");
+  expect(screen.getByText(words.dailyLimit).closest("details")?.open).toBe(false);
+  const names = [words.price("XEL"), words.spread, words.fee, words.dailyLimit];
+  expect(names.map(fact)).toEqual(["0.050123 USD", "2%", "1% + 0.25 USD", "2,000.00 USD"]);
   fireEvent.change(screen.getByLabelText(words.email), { target: { value: " a@b.org " } });
   fireEvent.click(screen.getByText(words.confirm("PayPal")));
-  await screen.findByText(/^This payout method takes effect/);
+  await screen.findByText(/^Wallet now, PayPal from /);
   expect(screen.queryByText(words.insteadOfWaiting)).toBeNull();
   expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
 });
@@ -71,12 +75,12 @@ test("an unsigned destination shows no start date until its message is signed", 
       Object.assign(method, { awaits_signature: false }),
   });
   fireEvent.click(await screen.findByText("Review and sign"));
-  expect(screen.queryByText(/^This payout method takes effect/)).toBeNull();
+  screen.getByText("Wallet now, PayPal after you sign");
   fireEvent.click(screen.getByText("Get message to sign"));
   await screen.findByText(text);
   fireEvent.change(screen.getByLabelText("Signature"), { target: { value: signature } });
   fireEvent.click(screen.getByText("Confirm destination"));
-  await screen.findByText(/^This payout method takes effect/);
+  await screen.findByText(/^Wallet now, PayPal from /);
   expect(screen.queryByText("Review and sign")).toBeNull();
   expect(sent().map(({ body }) => body)).toEqual([null, { text, signature }]);
 });
@@ -87,7 +91,7 @@ test.each(["no_price", "paused"] as const)(
     const sent = show({ provider: "paypal", obstacle }, { ...TERMS, price_nano: null });
     await screen.findByText(words.obstacles[obstacle]);
     screen.getByText(words.insteadOfWaiting);
-    expect(fact(words.price("XEL"))).toBe(words.noPrice);
+    screen.getByText(words.paysUnknown);
     await choose("wallet");
     fireEvent.click(screen.getByText(words.useWallet));
     await waitFor(() => expect(sent()).toMatchObject([{ method: "DELETE" }]));
@@ -99,7 +103,7 @@ test("after Stripe's form, the ticket is kept until the account is accepted", as
   const answers = [problem(409, "onboarding_incomplete", "not verified yet"), {}];
   const sent = show({}, TERMS, { [`PUT ${API}/addresses`]: () => answers.shift() });
   fireEvent.click(await screen.findByText(words.confirm("Stripe")));
-  await screen.findByText(/not verified yet/i);
+  await screen.findByText(errors.codes.onboarding_incomplete);
   fireEvent.click(screen.getByText(words.confirm("Stripe")));
   await waitFor(() => expect(readOnboarding()).toBeNull());
   expect(sent()[1]?.body).toEqual({ provider: "stripe", ticket: "ab" });
@@ -123,9 +127,41 @@ const SALE = {
   refunds: [],
 };
 
-test("a receipt in yen has no decimals", async () => {
-  show({}, null, { [`${API}/sales/7`]: SALE }, "/?sale=7");
-  await screen.findByText(words.states.paid);
+test("one history lists payouts and PayPal payments, with their receipts", async () => {
+  const payouts = recorded("/api/v1/miners/{address}/payouts");
+  show({ provider: "paypal" }, TERMS, {
+    [`${OF_OWNED}/payouts`]: payouts,
+    [`${API}/addresses`]: { items: [SALE], next_before: null },
+  });
+  expect((await screen.findByText("Receipt #7")).closest("tr")?.textContent).toContain("9,677 JPY");
+  expect(document.querySelectorAll("tbody tr")).toHaveLength(payouts.items.length + 1);
+});
+
+test("without gateways an owner sets the minimum payout, and has no method to choose", async () => {
+  const sent = show({}, null, { [`PATCH ${OF_OWNED}/settings`]: settingsOf() });
+  const field = await screen.findByLabelText<HTMLInputElement>("Minimum payout (XEL)");
+  expect(screen.queryByText(words.title)).toBeNull();
+  fireEvent.change(field, { target: { value: "25" } });
+  fireEvent.submit(field.form as HTMLFormElement);
+  await waitFor(() => expect(sent()[0]?.body).toEqual({ payout_threshold_atomic: "2500000000" }));
+});
+
+test("a tracked address has its public history, and neither settings nor receipts", async () => {
+  const { id, provider, status, amount_atomic, reserved_at_ms } = SALE;
+  show({}, TERMS, {
+    [API]: { addresses: [{ address: OWNED, is_owned: false }] },
+    [`${OF_OWNED}/sales`]: { items: [{ id, provider, status, amount_atomic, reserved_at_ms }] },
+  });
+  await screen.findByText("PayPal");
+  screen.getByText(words.notOwned);
+  expect(document.querySelector("form, a")).toBeNull();
+});
+
+test("a receipt names the pool by its brand, and in yen has no decimals", async () => {
+  const branding = { ...recorded("/api/v1/branding"), name: "Acme Hash" };
+  show({}, null, { [`${API}/sales/7`]: SALE, "/api/v1/branding": branding }, "/?sale=7");
+  await screen.findByText("Acme Hash");
+  await screen.findByText("Paid");
   expect(screen.queryByText(words.receipt.refunds)).toBeNull();
   const names = [words.sold, words.price("XEL"), words.fee, words.net, words.receipt.reference];
   expect(names.map(fact)).toEqual([
@@ -144,7 +180,7 @@ test("a receipt shows the outcome of each refund", async () => {
     { amount: "300", settled_at_ms: null, credited_atomic: "0" },
   ];
   show({}, null, { [`${API}/sales/7`]: { ...SALE, refunds } }, "/?sale=7");
-  await screen.findByText(words.states.paid);
+  await screen.findByText("Paid");
   expect(fact(words.receipt.refunds)?.split("\n")).toEqual([
     "100 JPY, credited to your balance as 0.50 XEL",
     "200 JPY, settled without a credit",

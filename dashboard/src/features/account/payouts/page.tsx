@@ -1,72 +1,83 @@
-import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { Link, useSearch } from "@tanstack/react-router";
-import { useState } from "react";
-import { payoutMethodsQuery, type Sale, salesQuery } from "@/api/account-sales";
+import { useQuery } from "@tanstack/react-query";
+import { useNavigate, useSearch } from "@tanstack/react-router";
+import { lazy, Suspense, useState } from "react";
+import { accountQuery } from "@/api/account";
+import { accountIncentivesQuery } from "@/api/account-incentives";
+import { useHasIncentives } from "@/api/incentives";
 import { sales as words } from "@/lib/messages/sales";
-import { formatMoney, PROVIDERS } from "@/lib/sale";
-import { Empty, Loaded, Panel } from "@/ui/panel";
-import { Amount } from "@/ui/pool/amount";
-import { type ColumnOf, PagedRows } from "@/ui/rows";
-import { When } from "@/ui/when";
+import { preloadable } from "@/lib/preload";
+import { Empty, Panel } from "@/ui/panel";
+import { Segmented } from "@/ui/segmented";
 import { AddressChoice } from "../fees/address-choice";
-import { MethodPanel } from "./method";
+import { HistoryPanel } from "./history";
 import { readOnboarding } from "./onboarding";
-import { Receipt, SaleStatus } from "./receipt";
+import { Receipt } from "./receipt";
+import { PayoutSettings } from "./settings";
 
-const COLUMNS: ColumnOf<Sale>[] = [
-  {
-    name: words.receipt.name,
-    cell: ({ id }) => (
-      <Link to="/account/payouts" search={{ sale: id }} className="link">
-        {words.receipt.title(id)}
-      </Link>
-    ),
-  },
-  { name: words.status, cell: (sale) => <SaleStatus sale={sale} /> },
-  { name: words.provider, cell: ({ provider }) => PROVIDERS[provider] },
-  { name: words.sold, isNumber: true, cell: (sale) => <Amount atomic={sale.amount_atomic} /> },
-  { name: words.net, isNumber: true, cell: ({ net, currency }) => formatMoney(net, currency) },
-  { name: words.created, isNumber: true, cell: (sale) => <When at_ms={sale.reserved_at_ms} /> },
-];
+const Fees = lazy(preloadable(() => import("../fees/view")));
 
-/** How each owned address is paid, its sales, and the receipt of one. */
+/** How and when each address is paid, what it was paid, and its fees and referrals. */
 export default function PayoutsPage() {
-  const { sale } = useSearch({ strict: false });
-  return sale === undefined ? <Addresses /> : <Receipt id={sale} />;
-}
-
-function Addresses() {
-  const query = useQuery(payoutMethodsQuery);
+  const { sale, view } = useSearch({ strict: false });
+  const navigate = useNavigate();
+  const isFees = view === "fees";
+  const hasFees = useHasFees() || isFees;
+  const addresses = useQuery(accountQuery).data?.addresses ?? [];
   const [chosen, choose] = useState(() => readOnboarding()?.address);
+  const shown =
+    addresses.find(({ address }) => address === chosen) ??
+    addresses.find(({ is_owned }) => is_owned) ??
+    addresses[0];
+  if (sale !== undefined) return <Receipt id={sale} />;
   return (
-    <Loaded query={query} skeleton={<span className="skeleton h-96 w-full" />}>
-      {({ terms, items }) => {
-        const method = items.find(({ address }) => address === chosen) ?? items[0];
-        if (!method) return <Empty title={words.noneOwned}>{words.noneOwnedText}</Empty>;
-        return (
-          <>
-            <div className="max-w-sm">
-              <AddressChoice
-                label={words.address}
-                addresses={items.map(({ address }) => address)}
-                value={method.address}
-                onChange={choose}
-              />
-            </div>
-            <MethodPanel key={method.address} method={method} terms={terms ?? null} />
-            <SalesPanel address={method.address} />
-          </>
-        );
-      }}
-    </Loaded>
+    <>
+      <div className="flex flex-wrap items-end justify-between gap-3 empty:hidden">
+        {hasFees && (
+          <Segmented
+            label={words.views.label}
+            value={isFees ? "fees" : "payouts"}
+            options={[
+              ["payouts", words.views.payouts],
+              ["fees", words.views.fees],
+            ]}
+            onChange={(next) =>
+              navigate({ to: "/account/payouts", search: next === "fees" ? { view: next } : {} })
+            }
+          />
+        )}
+        {!isFees && shown && addresses.length > 1 && (
+          <AddressChoice
+            label={words.address}
+            addresses={addresses.map(({ address }) => address)}
+            value={shown.address}
+            onChange={choose}
+          />
+        )}
+      </div>
+      {isFees ? (
+        <Suspense fallback={<span className="skeleton h-96 w-full" />}>
+          <Fees />
+        </Suspense>
+      ) : (
+        <>
+          {shown?.is_owned ? (
+            <PayoutSettings key={shown.address} address={shown.address} />
+          ) : (
+            <Panel flush>
+              <Empty title={words.notOwned}>{words.notOwnedText}</Empty>
+            </Panel>
+          )}
+          {shown && <HistoryPanel address={shown.address} isOwned={shown.is_owned} />}
+        </>
+      )}
+    </>
   );
 }
 
-function SalesPanel({ address }: { address: string }) {
-  const query = useInfiniteQuery(salesQuery(address));
-  return (
-    <Panel title={words.list} flush>
-      <PagedRows query={query} columns={COLUMNS} empty={<Empty title={words.noSales} />} />
-    </Panel>
-  );
+/** Past referrals stay visible when the pool has ended its incentives. */
+function useHasFees(): boolean {
+  const isOn = useHasIncentives();
+  const { data } = useQuery({ ...accountIncentivesQuery, enabled: !isOn });
+  const hasPast = data?.referrer || data?.addresses.some(({ referral }) => referral.binding);
+  return isOn || Boolean(hasPast);
 }

@@ -2,25 +2,23 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { Printer } from "lucide-react";
 import { type Sale, saleQuery } from "@/api/account-sales";
+import { useBranding } from "@/api/branding";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { sales as words } from "@/lib/messages/sales";
 import { formatBasisPoints } from "@/lib/number";
-import { formatMoney, formatSalePrice, PROVIDERS, SALE_TONES } from "@/lib/sale";
+import { formatMoney, formatSalePrice, PROVIDERS } from "@/lib/sale";
 import { formatAbsolute } from "@/lib/time";
-import { State } from "@/ui/badge";
 import { Button, buttonClass } from "@/ui/button";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
+import { SaleState } from "@/ui/pool/payout-state";
 import { type Fact, Facts, Verbatim } from "./facts";
-
-export function SaleStatus({ sale }: { sale: Sale }) {
-  return <State tone={SALE_TONES[sale.status]}>{words.states[sale.status]}</State>;
-}
 
 /** The only part of the page that is printed. */
 export function Receipt({ id }: { id: number }) {
   const query = useQuery(saleQuery(id));
+  const { name } = useBranding();
   return (
     <>
       <div className="flex flex-wrap gap-2">
@@ -34,7 +32,7 @@ export function Receipt({ id }: { id: number }) {
       <div data-print className="max-w-2xl">
         <Panel title={words.receipt.title(id)}>
           <Loaded query={query} skeleton={<RowsSkeleton rows={10} cells={1} />}>
-            {(sale) => <Facts facts={factsOf(sale)} />}
+            {(sale) => <Facts facts={factsOf(sale, name)} />}
           </Loaded>
         </Panel>
       </div>
@@ -42,13 +40,13 @@ export function Receipt({ id }: { id: number }) {
   );
 }
 
-function factsOf(sale: Sale): Fact[] {
+function factsOf(sale: Sale, pool: string): Fact[] {
   const { currency, price_nano, paid_at_ms, provider_id } = sale;
   const verbatim = (text: string | null | undefined) => text && <Verbatim>{text}</Verbatim>;
   return [
-    [words.receipt.buyer, verbatim(location.host)],
+    [words.receipt.buyer, verbatim(pool)],
     [words.address, verbatim(sale.address)],
-    [words.status, <SaleStatus key="status" sale={sale} />],
+    [words.status, <SaleState key="status" status={sale.status} />],
     [words.receipt.note, sale.reason],
     [words.created, formatAbsolute(sale.reserved_at_ms)],
     [words.receipt.paidAt, paid_at_ms && formatAbsolute(paid_at_ms)],

@@ -1,21 +1,49 @@
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+import { useSearch } from "@tanstack/react-router";
+import { lazy, Suspense, useState } from "react";
 import { groupsQuery } from "@/api/groups";
+import { groups as words } from "@/lib/messages/groups";
+import { preloadable } from "@/lib/preload";
+import { Note } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
 import { AddressFilter } from "../groups/addresses";
+import { GroupFilter } from "../groups/filter";
 import { listGroups } from "../groups/list";
 import { WorkersPanel } from "../groups/workers-panel";
 
-/** The workers of all addresses, or of one. */
+const GroupDetail = lazy(preloadable(() => import("../groups/detail")));
+const SKELETON = <span className="skeleton h-96 w-full rounded-[10px]" />;
+
+/** The workers of the account, filtered by group and by address. */
 export default function WorkersPage() {
+  const { group: id } = useSearch({ strict: false });
   const [address, setAddress] = useState("");
   const within = address === "" ? {} : { address };
-  const query = useQuery(groupsQuery());
+  const query = useQuery(groupsQuery(within));
+  const groups = query.data ? listGroups(query.data) : [];
+  const group = groups.find((known) => known.id === id);
+  const workers = (
+    <WorkersPanel key={`${id} ${address}`} groups={groups} group={id} within={within} />
+  );
   return (
     <>
-      <AddressFilter value={address} onChange={setAddress} />
-      <Loaded query={query} skeleton={<span className="skeleton h-96 w-full rounded-[10px]" />}>
-        {(data) => <WorkersPanel groups={listGroups(data)} group={undefined} within={within} />}
+      <div className="flex flex-wrap items-start gap-2">
+        <GroupFilter groups={groups} />
+        <AddressFilter value={address} onChange={setAddress} />
+      </div>
+      <Loaded query={query} skeleton={SKELETON}>
+        {({ is_complete }) => (
+          <Suspense fallback={SKELETON}>
+            {!is_complete && <Note>{words.incomplete}</Note>}
+            {id === undefined && workers}
+            {id !== undefined && !group && <Note>{words.missing}</Note>}
+            {group && (
+              <GroupDetail group={group} within={within}>
+                {workers}
+              </GroupDetail>
+            )}
+          </Suspense>
+        )}
       </Loaded>
     </>
   );

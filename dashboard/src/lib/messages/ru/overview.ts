@@ -3,14 +3,13 @@ import type * as english from "../overview";
 
 export const overview = {
   hashrate: "Хешрейт, 10 мин",
-  workers: "Воркеры онлайн",
-  offline: (count) => `${count} офлайн`,
+  online: "Воркеры онлайн",
+  offline: "Воркеры офлайн",
   estimate: "Прогноз дохода за сутки",
   chart: "Хешрейт",
   chartNote: "Сумма по всем адресам аккаунта.",
   earningsNote: "Награды за майнинг, возвраты комиссии и бонусы по дням (UTC).",
   payouts: "Последние выплаты",
-  payoutsNote: "Все выплаты адреса есть на его странице.",
   otherCoins: "В аккаунте также есть адреса других монет:",
   noPayouts: "Выплат пока нет",
   noPayoutsText: "Адрес получает выплату, когда его баланс достигает минимальной выплаты.",

@@ -5,7 +5,7 @@ export const groups = {
   title: "分组",
   note: "按机架、机房或客户整理所有地址下的矿机。分组不影响挖矿和支付。",
   ungrouped: "未分组",
-  back: "全部分组",
+  all: "全部矿机",
   missing: "此分组已不存在。",
   address: "地址",
   allAddresses: "全部地址",
@@ -13,7 +13,6 @@ export const groups = {
   unnamed: "（未命名）",
   save: "保存",
   columns: {
-    group: "分组",
     working: "在线",
     rate: "算力",
     shares: "份额",
@@ -48,7 +47,6 @@ export const groups = {
     note: "此分组按工作量比例在每日（UTC）收益中所占的部分。",
     shortened: "入账记录过多而无法汇总的日期不予显示。",
     none: "此时段没有收益",
-    today: "今日已挖",
     sum: "合计",
   },
   workers: {
@@ -58,7 +56,7 @@ export const groups = {
     sorts: { all: "全部", active: "在线", offline: "离线", cleared: "已隐藏" },
     none: "没有矿机",
     noneYet: "您的任一地址有份额被接受后，矿机就会显示。",
-    noneInGroup: "请在“全部分组”中选择矿机并移到这里，或为此分组添加名称前缀。",
+    noneInGroup: "请在“全部矿机”中选择矿机并移到这里，或为此分组添加名称前缀。",
     noneFound: "没有符合搜索或筛选条件的矿机。",
     select: (name) => `选择 ${name}`,
     selectAll: "全选当前显示项",

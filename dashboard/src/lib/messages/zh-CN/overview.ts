@@ -3,14 +3,13 @@ import type * as english from "../overview";
 
 export const overview = {
   hashrate: "10 分钟算力",
-  workers: "在线矿机",
-  offline: (count) => `${count} 台离线`,
+  online: "在线矿机",
+  offline: "离线矿机",
   estimate: "预估日收益",
   chart: "算力",
   chartNote: "此账户所有地址的合计。",
   earningsNote: "每日（UTC）入账的挖矿收益、费用返还和奖金。",
   payouts: "最近支付",
-  payoutsNote: "各地址的页面列有其全部支付记录。",
   otherCoins: "此账户还有以下币种的地址：",
   noPayouts: "暂无支付记录",
   noPayoutsText: "地址余额达到起付额后即会支付。",

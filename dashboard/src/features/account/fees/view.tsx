@@ -28,7 +28,7 @@ const COLUMNS: ColumnOf<Owned>[] = [
 ];
 
 /** What the addresses of an account get back together, and its referrals in both directions. */
-export default function FeesPage() {
+export default function FeesView() {
   const query = useQuery(accountIncentivesQuery);
   const isOn = useHasIncentives();
   return (

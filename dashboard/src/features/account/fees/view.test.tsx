@@ -5,7 +5,7 @@ import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, FEE, OFF, ON, pageOf, UNBOUND } from "@/testing/incentives";
 import { OWNED } from "@/testing/owner";
 import { type Answers, type Asked, renderPage, serve } from "@/testing/render";
-import FeesPage from "./page";
+import FeesView from "./view";
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -27,7 +27,7 @@ function show(own: () => object, answers: Answers) {
     [`${API}/commissions`]: pageOf({ day: 20_002, payee: OWNED, amount_atomic: "87" }),
     ...answers,
   });
-  renderPage(<FeesPage />);
+  renderPage(<FeesView />);
   return () => asked.filter(({ method }) => method === "PUT");
 }
 

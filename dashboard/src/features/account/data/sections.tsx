@@ -9,23 +9,22 @@ import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Section } from "@/ui/section";
 import { LeaveContext } from "../leaving";
-import { Sections } from "../lists";
 
 /** Taking one's data along, and having it deleted. */
-export default function DataPage() {
+export function DataSections() {
   const name = useQuery(accountQuery).data?.name ?? "";
   const save = useAction(exportAccount, {
     onDone: (text) => download(`account-${name}.json`, "application/json", text),
   });
   return (
-    <Sections>
+    <>
       <Section title={words.exportTitle} text={words.exportText}>
         <Form action={save} kind="plain" submit={words.export} onSubmit={save.run} />
       </Section>
       <Section title={words.deleteTitle} text={words.deleteText}>
         <DeleteForm name={name} />
       </Section>
-    </Sections>
+    </>
   );
 }
 

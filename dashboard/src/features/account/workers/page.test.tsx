@@ -2,8 +2,9 @@ import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { type AccountWorker, changeWorkers } from "@/api/groups";
 import { readOnlyLink } from "@/api/private";
+import { errors } from "@/lib/messages/errors";
 import { type Answers, problem, renderPage, serve } from "@/testing/render";
-import GroupsPage from "./page";
+import WorkersPage from "./page";
 
 const BASE = "/api/v1/account";
 const DONE = () => new Response(null, { status: 204 });
@@ -39,7 +40,7 @@ function open(path: string, answers: Answers = {}) {
     [`PATCH ${BASE}/groups/7`]: DONE,
     ...answers,
   });
-  renderPage(<GroupsPage />, path);
+  renderPage(<WorkersPage />, path);
   return () => asked.filter(({ method }) => method !== "GET").map(({ body }) => body);
 }
 
@@ -51,7 +52,9 @@ const fill = (label: string, value: string) =>
 test("of the selected workers only those that a search still shows are moved", async () => {
   let items = [worker("xet:a", "one"), worker("xet:b", "two")];
   const sent = open("/", { [`${BASE}/workers`]: () => ({ items }) });
-  fireEvent.click(await screen.findByLabelText("Select all shown"));
+  const all = await screen.findByLabelText("Select all shown");
+  expect(screen.queryByLabelText("Move to")).toBeNull();
+  fireEvent.click(all);
   screen.getByText("2 selected");
   items = items.slice(1);
   fill("Search workers", "tw");
@@ -61,6 +64,25 @@ test("of the selected workers only those that a search still shows are moved", a
   await waitFor(() =>
     expect(sent()).toEqual([{ workers: [{ address: "xet:b", worker: "two" }], group: 7 }]),
   );
+});
+
+test("a group filters the one list of workers, and All workers removes the filter", async () => {
+  open("/");
+  const filters = () =>
+    vi
+      .mocked(fetch)
+      .mock.calls.map(([url]) => new URL(String(url), location.origin))
+      .filter(({ pathname }) => pathname === `${BASE}/workers`)
+      .map(({ searchParams }) => searchParams.get("group"));
+  await screen.findByText("two");
+  fireEvent.click(screen.getByRole("link", { name: /^North/ }));
+  await screen.findByRole("heading", { name: "North" });
+  await waitFor(() => expect(filters()).toEqual([null, "7"]));
+  expect(screen.getByRole("link", { current: "page" }).textContent).toMatch(/^North/);
+  expect(screen.getAllByRole("region", { name: "Workers" })).toHaveLength(1);
+  fireEvent.click(screen.getByText("All workers"));
+  await screen.findByRole("link", { name: "All workers", current: "page" });
+  expect(screen.queryByRole("heading", { name: "North" })).toBeNull();
 });
 
 test("more workers than one request takes are sent in several", async () => {
@@ -73,13 +95,13 @@ test("more workers than one request takes are sent in several", async () => {
 });
 
 test("a list is several prefixes, an empty line none, and a refusal keeps the form", async () => {
-  const sent = open("/", { [`POST ${BASE}/groups`]: problem(409, "refused", "the name is taken") });
+  const sent = open("/", { [`POST ${BASE}/groups`]: problem(409, "refused", "") });
   await press("New group");
   fill("Name", "North");
   fill("Name prefix", "a-, b-");
   await press("Add prefix");
   await press("Create group");
-  await screen.findByText(/the name is taken/);
+  await screen.findByText(errors.codes.refused);
   expect(sent()).toMatchObject([{ name: "North", prefixes: [{ text: "a-" }, { text: "b-" }] }]);
 });
 
@@ -96,7 +118,7 @@ test("renaming keeps a prefix that takes a whole address", async () => {
 test("a link sees a group's earnings and what is left out, and nothing to change", async () => {
   readOnlyLink.set("rpl_x");
   open("/?group=7");
-  await screen.findByText("1.7500 XEL");
+  await screen.findByTitle("1.75000000");
   await screen.findByText(/the chart shows only the most recent part/);
   await screen.findByText("two");
   screen.getByText(/too many credits to total are not shown/);

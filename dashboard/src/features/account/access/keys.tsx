@@ -1,6 +1,5 @@
-import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
-import { type Key, type KeyKind, revokeKey, securityQuery } from "@/api/account-security";
+import { type Key, type KeyKind, revokeKey } from "@/api/account-security";
 import { forCoin, pageUrl } from "@/lib/coin";
 import { settings } from "@/lib/messages";
 import { access as words } from "@/lib/messages/account";
@@ -9,32 +8,15 @@ import { Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
-import { Loaded, RowsSkeleton } from "@/ui/panel";
 import { Section } from "@/ui/section";
 import { Step } from "@/ui/step";
 import { useNow, When } from "@/ui/when";
 import { ConfirmedButton } from "../confirmed-button";
-import { Item, Items, Sections } from "../lists";
+import { Item, Items } from "../lists";
 import { KeyForm } from "./key-form";
 
-/** What opens the account to programs and to other people. */
-export default function AccessPage() {
-  const query = useQuery(securityQuery);
-  return (
-    <Sections>
-      <Loaded query={query} skeleton={<RowsSkeleton rows={8} />}>
-        {({ tokens, links }) => (
-          <>
-            <KeysSection kind="tokens" keys={tokens} />
-            <KeysSection kind="links" keys={links} />
-          </>
-        )}
-      </Loaded>
-    </Sections>
-  );
-}
-
-function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
+/** API tokens or read-only links. */
+export function KeysSection({ kind, keys }: { kind: KeyKind; keys: Key[] }) {
   const [secret, setSecret] = useState<string | null>(null);
   const forget = () => setSecret(null);
   return (

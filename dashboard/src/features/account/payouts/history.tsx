@@ -1,0 +1,42 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import { type Sale, salesQuery } from "@/api/account-sales";
+import { useLinks } from "@/api/links";
+import { type MinerSale, minerSalesQuery } from "@/api/miner";
+import { minerPayoutsQuery } from "@/api/queries";
+import { overview } from "@/lib/messages/overview";
+import { sales as words } from "@/lib/messages/sales";
+import { formatMoney } from "@/lib/sale";
+import { Empty, Panel } from "@/ui/panel";
+import { PayoutHistory } from "@/ui/pool/payout-history";
+
+const REFRESH_MS = 30_000;
+
+/** Every payout of an address. Only its owner gets the receipts of payments through a gateway. */
+export function HistoryPanel({ address, isOwned }: { address: string; isOwned: boolean }) {
+  const payouts = useInfiniteQuery({ ...minerPayoutsQuery(address), refetchInterval: REFRESH_MS });
+  const receipts = useInfiniteQuery({ ...salesQuery(address), enabled: isOwned });
+  const sales = useInfiniteQuery({ ...minerSalesQuery(address), enabled: !isOwned });
+  return (
+    <Panel title={words.history} flush>
+      <PayoutHistory<Sale | MinerSale>
+        payouts={payouts}
+        sales={isOwned ? receipts : sales}
+        explorer={useLinks().transaction}
+        saleDetail={(sale) => "net" in sale && <ReceiptLink {...sale} />}
+        empty={<Empty title={overview.noPayouts}>{overview.noPayoutsText}</Empty>}
+      />
+    </Panel>
+  );
+}
+
+function ReceiptLink({ id, net, currency }: Sale) {
+  return (
+    <>
+      <span className="max-sm:hidden">{formatMoney(net, currency)}</span>
+      <Link to="/account/payouts" search={{ sale: id }} className="link">
+        {words.receipt.title(id)}
+      </Link>
+    </>
+  );
+}

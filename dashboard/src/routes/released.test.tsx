@@ -1,0 +1,110 @@
+// Every URL of a released version, as bookmarks, emails and notifications still have it.
+// Never remove a row; add the URLs of each release.
+
+import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { createMemoryHistory, RouterProvider } from "@tanstack/react-router";
+import { fireEvent, render, screen, waitFor } from "@testing-library/react";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { makeRouter } from "@/app/router";
+import { OWNED } from "@/testing/owner";
+import { type Answers, problem, serve } from "@/testing/render";
+
+const API = "/api/v1/account";
+const MINER = `/miner/${OWNED}`;
+
+const UNCHANGED = [
+  "/",
+  "/?range=week",
+  `/start?address=${OWNED}`,
+  "/start?ref=ABCD2345",
+  MINER,
+  `${MINER}?tab=workers`,
+  `${MINER}?tab=payouts`,
+  `${MINER}?tab=settings`,
+  `${MINER}/rig-1?range=week`,
+  "/blocks?state=settled",
+  "/payouts",
+  "/bonus?day=20002",
+  "/calculator",
+  "/status",
+  "/api",
+  "/rules",
+  "/terms",
+  "/account",
+  "/account/workers",
+  "/account/payouts",
+  "/account/payouts?sale=7",
+  `/account/notifications?track=${OWNED}`,
+  `/account/alerts?track=${OWNED}`,
+  "/account/register",
+  "/account/forgot",
+  "/account/verify#3.01234567",
+  "/account/reset#secret",
+  "/account/unsubscribe#secret",
+  "/account/shared#rpl_secret",
+  "/account/shared/workers#rpl_secret",
+];
+
+const MOVED = [
+  [`${MINER}?tab=rewards`, `${MINER}?tab=earnings&view=rewards`],
+  [`${MINER}?tab=statement`, `${MINER}?tab=earnings&view=statement`],
+  [`${MINER}?range=week&tab=fees`, `${MINER}?range=week&tab=earnings&view=fees`],
+  ["/account/groups", "/account/workers"],
+  ["/account/groups?group=7&range=week", "/account/workers?group=7&range=week"],
+  ["/account/shared/groups?group=7#rpl_secret", "/account/shared/workers?group=7#rpl_secret"],
+  ["/account/notices", "/account/notifications"],
+  ["/account/fees", "/account/payouts?view=fees"],
+  ["/account/security", "/account/settings"],
+  ["/account/access", "/account/settings#access"],
+  ["/account/data", "/account/settings#data"],
+];
+
+afterEach(() => vi.unstubAllGlobals());
+
+function open(url: string, basepath: string, answers: Answers = {}) {
+  serve({
+    [`${API}/service`]: { state: "on", is_logged_in: false },
+    [API]: problem(401, "login_required", ""),
+    ...answers,
+  });
+  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const router = makeRouter(queryClient, basepath);
+  const history = createMemoryHistory({ initialEntries: [basepath + url] });
+  router.update({ ...router.options, history });
+  render(
+    <QueryClientProvider client={queryClient}>
+      <RouterProvider router={router} />
+    </QueryClientProvider>,
+  );
+  return history;
+}
+
+describe.each(["", "/coins/dozen"])("with the prefix '%s', before login", (prefix) => {
+  test.each([...UNCHANGED.map((url) => [url, url]), ...MOVED])("%s opens %s", async (url, now) => {
+    const history = open(url, prefix);
+    await waitFor(() => expect(document.querySelector("main :is(h1, h2)")).toBeTruthy());
+    await waitFor(() => expect(decodeURIComponent(history.location.href)).toBe(prefix + now));
+    expect(screen.queryByText(/^(Page not found|Something went wrong)$/)).toBeNull();
+    // Back must not lead into the redirect again.
+    expect(history.length).toBe(1);
+  });
+});
+
+test.each([
+  ["/account", "Overview"],
+  ["/account/groups", "Workers"],
+  ["/account/payouts", "Payouts"],
+  ["/account/fees", "Payouts"],
+  ["/account/notices", "Alerts"],
+  ["/account/notifications", "Alerts"],
+  ["/account/security", "Settings"],
+])("an email's link to %s opens the tab %s after the login", async (url, name) => {
+  open(url, "", {
+    [`${API}/`]: 404,
+    [API]: { name: "farm", addresses: [] },
+    [`POST ${API}/session`]: {},
+  });
+  fireEvent.submit((await screen.findByLabelText<HTMLInputElement>("Password")).form as Element);
+  const current = "nav[aria-label='Account sections'] [aria-current]";
+  await waitFor(() => expect(document.querySelector(current)?.textContent).toBe(name));
+});
