@@ -1,6 +1,7 @@
 import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
 import { sessionOf } from "@/api/session";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, SECRET, settingsOf, showOwned } from "@/testing/owner";
 import { type Answers, problem, renderPage, serve } from "@/testing/render";
 import SettingsTab from "./tab";
@@ -81,17 +82,17 @@ test.each([
   expect(asked.filter(({ path }) => path.endsWith("/session"))).toEqual([]);
 });
 
-test("a signature of another wallet is refused in the node's words, and opens nothing", async () => {
+test("a signature of another wallet is rejected, and opens nothing", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: problem(401, "signature_wrong", "not of this address") });
   await askAndPaste(SIGNATURE);
-  expect((await screen.findByRole("alert")).textContent).toContain("not of this address");
+  expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.signature_wrong);
   expect(sessionOf(OWNED)).toBeNull();
 });
 
-test("an address without any share is told why it gets no text", async () => {
+test("a failed request for a message to sign is explained", async () => {
   visit({ [`POST ${OF_OWNED}/challenge`]: problem(404, "not_found", "no accepted share yet") });
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
-  expect((await screen.findByRole("alert")).textContent).toContain("no accepted share yet");
+  expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.not_found);
 });
 
 test("when the answer to the proof is lost, a new text is asked for", async () => {
@@ -158,7 +159,7 @@ test("all sessions are over only when the pool has said so", async () => {
   });
   const button = await screen.findByRole("button", { name: "End all sessions" });
   fireEvent.click(button);
-  expect((await screen.findByRole("alert")).textContent).toContain("no majority");
+  expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.not_confirmed);
   expect(sessionOf(OWNED)?.secret).toBe(SECRET);
   isDone = true;
   fireEvent.click(button);
