@@ -6,5 +6,4 @@ export const funds = {
   ready: "Ready",
   sending: "Sending",
   paid: "Total paid",
-  inFlight: (amount: string) => `${amount} pending`,
 } as const;

@@ -7,5 +7,4 @@ export const funds = {
   ready: "Готово",
   sending: "В пути",
   paid: "Выплачено",
-  inFlight: (amount) => `${amount} в пути`,
 } satisfies Translation<typeof english.funds>;

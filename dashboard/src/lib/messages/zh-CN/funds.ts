@@ -7,5 +7,4 @@ export const funds = {
   ready: "可支付",
   sending: "发送中",
   paid: "累计已支付",
-  inFlight: (amount) => `${amount} 支付中`,
 } satisfies Translation<typeof english.funds>;
