@@ -1,26 +1,24 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useLocation } from "@tanstack/react-router";
 import { CircleUserRound, Languages, Search } from "lucide-react";
-import { lazy, Suspense } from "react";
 import { useBranding } from "@/api/branding";
 import { useCoins } from "@/api/coins";
+import { useLinks } from "@/api/links";
 import { currentBase, isOriginUp } from "@/api/nodes";
 import { serviceQuery } from "@/api/service";
 import { useStore } from "@/api/store";
 import type { Coin } from "@/lib/coin";
 import { addresses, common, navigation } from "@/lib/messages";
-import { preloadable } from "@/lib/preload";
 import { useRecentAddresses } from "@/lib/recent";
 import { setTheme, THEMES, useTheme } from "@/lib/theme";
 import { CoinSwitch } from "@/ui/coins";
 import { Logo } from "@/ui/logo";
+import { AddressSearch } from "@/ui/pool/address-search";
 import { Popover } from "@/ui/popover";
 import { Segmented } from "@/ui/segmented";
 import { LanguageChoice } from "./language-choice";
 import { usePages } from "./pages";
 import { StatusDot } from "./status-dot";
-
-const HeaderSearch = lazy(preloadable(() => import("./header-search")));
 
 const ICON_BUTTON =
   "grid size-9 shrink-0 place-items-center rounded-lg text-muted hover:bg-raised hover:text-ink";
@@ -36,6 +34,7 @@ const PAGE_LINK = {
 export function Header() {
   const { name, logo_path } = useBranding();
   const coins = useCoins();
+  const { prefix } = useLinks();
   // Another page closes the popovers.
   const path = useLocation({ select: ({ pathname }) => pathname });
   return (
@@ -60,10 +59,8 @@ export function Header() {
           buttonLabel={navigation.search}
           className={`${ICON_BUTTON} max-sm:hidden`}
         >
-          <div className="min-h-16 w-[28rem]">
-            <Suspense>
-              <HeaderSearch />
-            </Suspense>
+          <div className="w-[28rem]">
+            <AddressSearch prefix={prefix} coins={coins} />
           </div>
         </Popover>
         <StatusDot key={`status ${path}`} />

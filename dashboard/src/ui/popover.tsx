@@ -79,7 +79,7 @@ export function Popover({
 function position(panel: HTMLElement, trigger: HTMLElement): void {
   const { left, width, top, bottom } = trigger.getBoundingClientRect();
   const { offsetWidth, offsetHeight, style } = panel;
-  const leftMax = document.documentElement.clientWidth - offsetWidth - MARGIN_PX;
+  const leftMax = document.body.clientWidth - offsetWidth - MARGIN_PX;
   const above = top - GAP_PX - offsetHeight;
   const isAbove = bottom + GAP_PX + offsetHeight > innerHeight && above > 0;
   style.left = `${Math.max(MARGIN_PX, Math.min(left + (width - offsetWidth) / 2, leftMax))}px`;
