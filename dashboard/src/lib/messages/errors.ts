@@ -71,6 +71,8 @@ export const errors = {
     name: "This name is not allowed. Choose another one.",
     password: "Choose another password: a long one that is hard to guess and unlike your username.",
     code: "Wrong code. Check it and try again.",
+    referral_code:
+      "This referral code cannot be applied. It is unknown or your own, or the address can no longer take one.",
     address: "This address cannot be used here. Check it and try again.",
     payee: "This address cannot be used here. Check it and try again.",
     to: "This address cannot be used here. Check it and try again.",
