@@ -144,6 +144,7 @@ test("the panel selects its coin after the login, before it reads anything else"
     status: "reserved",
     payees: 2,
     transfer_atomic: "1000000000001",
+    debit_atomic: "1000000000001",
     transfers: [],
     variants: [],
     approvals: [],
@@ -167,7 +168,7 @@ test("the panel selects its coin after the login, before it reads anything else"
 
   fireEvent.click(within(screen.getByRole("region", { name: "Payout 8" })).getByText("Approve"));
   const dialog = within(screen.getByLabelText("Approve payout 8"));
-  fireEvent.change(dialog.getByLabelText("Reason"), { target: { value: "checked" } });
+  fireEvent.change(dialog.getByLabelText(/^Reason/), { target: { value: "checked" } });
   fireEvent.click(dialog.getByText("Approve"));
   await dialog.findByText(/payout 8 is not open/i);
   expect(asked.filter(({ method }) => method === "POST")).toMatchObject([

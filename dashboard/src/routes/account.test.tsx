@@ -53,7 +53,7 @@ function open(path: string, answers: Answers = {}) {
 }
 
 async function enter(label: string, value: string) {
-  const field = await screen.findByLabelText<HTMLInputElement>(label);
+  const field = await screen.findByLabelText<HTMLInputElement>(label, { selector: "input" });
   fireEvent.change(field, { target: { value } });
   fireEvent.submit(field.form as HTMLFormElement);
 }

@@ -53,7 +53,7 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
   });
   await choose("paypal");
   // 0.050123 less 2% and then 1%.
-  expect(screen.getByText("1 XEL pays you $0.04863 now").closest("details")).toBeNull();
+  expect(screen.getByText("1 XEL pays you $0.04863 now").closest("details")?.open).toBe(true);
   screen.getByText("Each payment costs 0.25 USD. The minimum payment is 5.00 USD.");
   expect(screen.getByText(words.dailyLimit).closest("details")?.open).toBe(false);
   const names = [words.price("XEL"), words.spread, words.fee, words.dailyLimit];
