@@ -89,10 +89,10 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
     let pool = get(visitor, "/api/v1/pool").await?;
     assert_eq!(pool["price"]["currency"], "USD");
     assert_eq!(pool["active"], json!({"miners": 5, "workers": 11}));
-    let series = get(visitor, "/api/v1/pool/series?step=day").await?;
-    let first_ms = series["first_share_ms"].as_u64().context("no shares")?;
+    let series = get(visitor, "/api/v1/pool/series?step=hour").await?;
+    let hours = series["items"].as_array().context("no hours")?;
+    assert!(hours.len() >= 7 * 24, "the week has gaps: {series}");
     let now_ms = pool["node"]["now_ms"].as_u64().context("no time")?;
-    assert!(now_ms - first_ms >= 167 * 3_600_000, "{series}");
     let alice = get(visitor, &format!("/api/v1/miners/{}", MINERS[0])).await?;
     assert_eq!(alice["workers"]["count"], 5);
     assert_eq!(alice["workers"]["offline"], 1);
@@ -143,7 +143,8 @@ async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
     let pool = get(miner, "/api/v1/pool").await?;
     assert_eq!(pool["accounts"]["deposits_atomic"], "500000000");
     let series = get(miner, "/api/v1/pool/series?step=ten_minutes").await?;
-    assert!(series["first_share_ms"].is_u64(), "{series}");
+    let intervals = series["items"].as_array().context("no intervals")?;
+    assert!(intervals.len() >= 143, "the last day has gaps: {series}");
     Ok(())
 }
 
