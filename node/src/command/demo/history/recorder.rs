@@ -21,7 +21,7 @@ use raftpool_payout::{PayoutConfig, PayoutParts, PayoutStep};
 use raftpool_raft::RaftNode;
 use raftpool_xelis_payout::XelisPayouts;
 
-use super::schedule::{Batch, Schedule};
+use super::schedule::{Batch, PAYOUT_INTERVAL_MS, Schedule};
 use crate::command::demo::miners::Worker;
 use crate::command::demo::network::NODES;
 
@@ -34,10 +34,6 @@ const BONUS_DEPOSIT_ATOMIC: u64 = 500_000_000;
 const DEPOSIT_BLOCKS: u64 = 15;
 /// Other miners' blocks after each of the pool's. A real week has 120,000, which would take minutes.
 const FOREIGN_BLOCKS: u64 = 3;
-/// By then the first blocks are stable.
-const FIRST_PAYOUT_AFTER_MS: u64 = 2 * PAYOUT_INTERVAL_MS;
-/// The last payout is some hours before the end, so the running demo starts with one.
-const PAYOUT_INTERVAL_MS: u64 = 11 * 3_600_000;
 /// Reserving, signing, sending and confirming take one step each.
 const PAYOUT_STEPS_MAX: usize = 12;
 const RPC_TIMEOUT: Duration = Duration::from_secs(30);
@@ -120,7 +116,7 @@ impl Recorder {
     /// Leaves the newest blocks maturing, for the running pool to settle.
     pub(super) async fn run(mut self, settings: Settings, week: Schedule) -> anyhow::Result<()> {
         self.bootstrap(settings).await?;
-        let mut next_payout_ms = week.start_ms() + FIRST_PAYOUT_AFTER_MS;
+        let mut next_payout_ms = week.start_ms() + PAYOUT_INTERVAL_MS;
         for (batch, sequence) in week.zip(1..) {
             self.clock.advance_to(batch.time_ms);
             self.credit_incentives().await?;
@@ -230,8 +226,9 @@ impl Recorder {
         Ok(())
     }
 
-    /// Runs the nodes' own payout driver through one payout.
+    /// Runs the nodes' own payout driver through one payout of all blocks so far.
     async fn pay(&mut self) -> anyhow::Result<()> {
+        self.extend_chain(self.stable_depth).await?;
         let mut step = PayoutStep::NotLeading;
         for _ in 0..PAYOUT_STEPS_MAX {
             step = self.payouts.step().await;

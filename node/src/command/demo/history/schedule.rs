@@ -19,6 +19,8 @@ const BLOCK_INTERVAL_MS: u64 = 10 * MINUTE_MS;
 /// Each block costs three commands when the demo starts, so the days before the last have a higher
 /// difficulty, by this part of the final one per day.
 const DIFFICULTY_STEP: f64 = 0.4;
+/// The last payout is some hours before the end, so the running demo starts with one.
+pub(super) const PAYOUT_INTERVAL_MS: u64 = 11 * HOUR_MS;
 /// Every demo has the same luck, so that each payout has blocks to pay.
 const LUCK_SEED: u64 = 7;
 
@@ -154,14 +156,10 @@ mod tests {
             let blocks = batches.iter().filter(|it| it.finder.is_some()).count();
             assert!((300..500).contains(&blocks), "{blocks}");
             assert!(batches.len() < 900, "{}", batches.len());
-            let first_hours = batches
-                .iter()
-                .take_while(|it| it.time_ms < END_MS - WEEK_MS + 22 * HOUR_MS);
-            let early_blocks = first_hours.filter(|it| it.finder.is_some()).count();
-            assert!(
-                early_blocks >= 8,
-                "none of {early_blocks} is stable at the first payout"
-            );
+            let found = batches.iter().filter(|it| it.finder.is_some());
+            let periods = found.map(|it| (it.time_ms + WEEK_MS - END_MS) / PAYOUT_INTERVAL_MS);
+            let periods = std::collections::BTreeSet::from_iter(periods);
+            assert_eq!(periods.len(), 16, "a payout has no block to pay");
             assert!(batches.is_sorted_by_key(|batch| batch.time_ms));
         }
     }
