@@ -23,7 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_ledger::command::{PausePayouts, ReleasePayout, command::Body};
+use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
+use raftpool_ledger::text::counted;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 use tokio::time::Instant;
 
@@ -212,16 +213,17 @@ impl PayoutDriver {
         let Some(payout) = open.filter(|open| open.awaits_approval()) else {
             return self.alarms.clear(AlarmKind::ApprovalWanted);
         };
-        let debits: u128 = payout
-            .payees
-            .iter()
-            .map(|payee| u128::from(payee.debit_atomic))
-            .sum();
+        let total = |of: fn(&Payee) -> u64| {
+            let amounts = payout.payees.iter().map(|payee| u128::from(of(payee)));
+            self.ctx.chain.currency.amount(amounts.sum::<u128>())
+        };
         let detail = format!(
-            "payout {} of {} to {} payees is awaiting approval: approve or reject it",
+            "payout {} is awaiting approval: it debits {} from balances, and sends {} to {} after \
+             the network fee",
             payout.id,
-            self.ctx.chain.currency.amount(debits),
-            payout.payees.len()
+            total(|payee| payee.debit_atomic),
+            total(|payee| payee.transfer_atomic),
+            counted(payout.payees.len(), "recipient")
         );
         self.alarms
             .raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());

@@ -17,6 +17,7 @@ pub(crate) struct Metrics {
     pub(crate) taken_today_atomic: IntGauge,
     pub(crate) owed_atomic: IntGauge,
     pub(crate) wallet_atomic: IntGauge,
+    pub(crate) wallet_timestamp_seconds: IntGauge,
     pub(crate) unsettled_atomic: IntGauge,
     pub(crate) confirmed: IntCounter,
     pub(crate) confirmed_payees: IntCounter,
@@ -96,6 +97,10 @@ impl Metrics {
             wallet_atomic: gauge(
                 "wallet_atomic",
                 "Wallet balance before the latest payout that this node checked, in atomic units",
+            )?,
+            wallet_timestamp_seconds: gauge(
+                "wallet_timestamp_seconds",
+                "Time at which this node last read the wallet balance",
             )?,
             unsettled_atomic: gauge(
                 "unsettled_atomic",

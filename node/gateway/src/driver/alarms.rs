@@ -1,7 +1,10 @@
 //! What about a gateway needs an operator.
 
+use std::fmt::Display;
+
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::sales::{Sale, awaits_approval, provider_title};
+use raftpool_ledger::text::counted;
 
 use super::{Driver, Snapshot};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, ProviderError};
@@ -70,17 +73,17 @@ impl Driver {
         let refunded = snapshot.refunded.iter().map(|sale| sale.id);
         let unrecorded = self.tenure.unrecorded_refunds.iter();
         let unresolved = [
-            named("sales without a known outcome", unknown.map(with_reason)),
-            named("sales with an unsettled refund", refunded),
+            named("without a known outcome", unknown.map(with_reason)),
+            named("with an unsettled refund", refunded),
             named(
-                "refunded sales that wait for the upgrade to be finalized",
+                "with a refund that waits for the upgrade to be finalized",
                 unrecorded,
             ),
         ];
         let unresolved = unresolved.into_iter().flatten();
         let unresolved = unresolved.reduce(|all, more| format!("{all}; {more}"));
         let unapproved = open.iter().filter(|sale| awaits_approval(sale));
-        let unapproved = named("sales that need approval", unapproved.map(|sale| sale.id));
+        let unapproved = named("awaiting approval", unapproved.map(|sale| sale.id));
         let found = [
             (AlarmKind::Unavailable, obstacle),
             (AlarmKind::Paused, paused),
@@ -124,11 +127,13 @@ fn with_reason(sale: &Sale) -> String {
     }
 }
 
-fn named(heading: &str, sales: impl Iterator<Item = impl ToString>) -> Option<String> {
-    let mut ids: Vec<String> = sales.map(|sale| sale.to_string()).collect();
+/// The number of payments in a condition, and their IDs.
+fn named(condition: &str, sales: impl Iterator<Item = impl Display>) -> Option<String> {
+    let mut ids: Vec<String> = sales.map(|sale| format!("#{sale}")).collect();
+    let count = counted(ids.len(), "payment");
     if ids.len() > NAMED_MAX {
         let more = ids.split_off(NAMED_MAX).len();
         ids.push(format!("and {more} more"));
     }
-    (!ids.is_empty()).then(|| format!("{heading}: {}", ids.join(", ")))
+    (!ids.is_empty()).then(|| format!("{count} {condition}: {}", ids.join(", ")))
 }

@@ -31,7 +31,11 @@ fn assert_waiting(scene: &Scene, amount_minor: u64) {
     let bought_atomic = scene.view(|view| view.accounts()).bought_atomic;
     assert_eq!(bought_atomic, u128::from(sale.amount_atomic));
     assert_eq!(scene.alarm_kinds(), [AlarmKind::Unresolved]);
-    assert!(scene.alarms[0].detail.ends_with("unsettled refund: 1"));
+    assert!(
+        scene.alarms[0]
+            .detail
+            .ends_with(": 1 payment with an unsettled refund: #1")
+    );
 }
 
 #[tokio::test]
@@ -131,7 +135,7 @@ async fn before_the_upgrade_is_finalized_a_refund_is_only_reported() {
     }
     assert_eq!(scene.states(), [SaleState::Paid]);
     assert_eq!(scene.alarm_kinds(), [AlarmKind::Unresolved]);
-    assert!(scene.alarms[0].detail.ends_with("finalized: 1"));
+    assert!(scene.alarms[0].detail.ends_with("finalized: #1"));
     scene.apply(finalize_version(scene.parts.cluster.leadership().term));
     scene.after(DAY_MS).await;
     assert_waiting(&scene, scene.sales()[0].net_minor);

@@ -19,6 +19,8 @@ impl PayoutDriver {
         let metric = |amount: u64| i64::try_from(amount).unwrap_or(i64::MAX);
         let metrics = &self.ctx.metrics;
         metrics.wallet_atomic.set(metric(held.balance_atomic));
+        let now_s = self.ctx.now_ms() / 1_000;
+        metrics.wallet_timestamp_seconds.set(metric(now_s));
         metrics.unsettled_atomic.set(metric(held.unsettled_atomic));
         let budgets = snapshot
             .open
