@@ -12,7 +12,8 @@ use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
 use crate::command::{
-    ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, Role, SaleState, Settings,
+    ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, PriceAction, Role, SaleState,
+    Settings,
 };
 
 /// A row of the table.
@@ -156,6 +157,9 @@ paths! {
         AcknowledgeBlock => Operator(Cashier), Neutral;
         AdoptBlock => Operator(Owner), Transfer;
         PublishNetworkSample => Node, Terms;
+        // Gateways buy balances at this price.
+        SetPrice "manual" if !matches!(it.action(), PriceAction::Report | PriceAction::Unspecified)
+            => RestrictedOwner, Terms;
         SetPrice => Node, Terms;
 
         ReservePayout => Node, Transfer;
@@ -360,6 +364,7 @@ paths! {
 pub fn role_needed(body: &Body) -> Option<Role> {
     match path_of(body)?.access {
         Operator(role) => Some(role),
+        RestrictedOwner => Some(Owner),
         _ => None,
     }
 }

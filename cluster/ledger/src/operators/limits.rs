@@ -5,48 +5,110 @@ use raftpool_proto::ledger::User;
 use crate::check::invalid;
 use crate::command::by_user::Change;
 use crate::command::command::Body;
-use crate::command::{Fact, Role, SecondFactorRule, SecurityEvent, Settings};
+use crate::command::{ChangeSettings, Fact, Role, SecondFactorRule, SecurityEvent, Settings};
 use crate::draft::Draft;
 use crate::notices::outbox::tell;
 use crate::payouts::moved::requires_two_approvals;
 use crate::quota::HOUR_MS;
-use crate::sales::are_terms_worse;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::sales::{self, are_terms_worse};
 use crate::stop::Stop;
 use crate::users::{DELAY_MS, has_second_factor, policy};
 use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, StateError};
+use crate::version::known::SECURITY_VERSION;
+use crate::{ACCESS_VERSION, Rejection, UserRejection};
 
 /// How long after its creation an operator's account can add a first 2FA method without a delay.
 const ENROLMENT_MS: u64 = HOUR_MS;
 
-/// Rejects a change of settings from the panel that relaxes a limit, or gives miners' income to others.
-pub(super) fn check_settings(
-    ledger: &Draft<'_>,
-    present: &Settings,
-    body: &Body,
-) -> Result<(), Stop> {
+/// Restrictions of the admin panel. Every method fails only when the state cannot be read.
+impl LedgerView<'_> {
+    /// Why a command needs the admin socket under this coin's `present` settings, although the panel
+    /// offers its kind; none if it does not.
+    pub fn panel_restriction(
+        &self,
+        present: &Settings,
+        body: &Body,
+    ) -> ViewResult<Option<Rejection>> {
+        let version = self.finalized_version()?.version;
+        if version >= SECURITY_VERSION && weakens_two_approvals(present, body) {
+            return Ok(Some(UserRejection::ApprovalsWeakened.into()));
+        }
+        let problem = "can be changed only on the command line while two approvals are required";
+        if redirects_fees_past_two_approvals(present, body) {
+            return Ok(Some(invalid("fee_recipients_bps", problem)));
+        }
+        Ok(match body {
+            Body::SetPrice(_) if !self.is_price_set_in_panel()? => Some(invalid("price", problem)),
+            Body::ChangeSettings(ChangeSettings {
+                settings: Some(wanted),
+                ..
+            }) if version >= ACCESS_VERSION => settings_restriction(self, present, wanted)?,
+            _ => None,
+        })
+    }
+
+    /// Whether an owner can set this coin's price in the panel. With a low price, one owner could buy
+    /// miners' balances for nothing, and with a high one, empty the provider's account.
+    pub fn is_price_set_in_panel(&self) -> ViewResult<bool> {
+        // Sales need two approvals even while no payout needs any.
+        let do_sales_need_two = self.settings()?.is_some_and(|it| it.payout_two_approvals);
+        Ok(self.finalized_version()?.version >= ACCESS_VERSION
+            && !do_sales_need_two
+            && !any_coin_requires_two_approvals(self)?)
+    }
+}
+
+fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
+    let limit = |settings: &Settings| {
+        let limit = settings.payout_approval_above_atomic;
+        limit.filter(|_| settings.payout_two_approvals)
+    };
+    if let Body::ChangeSettings(change) = body
+        && let Some(wanted) = &change.settings
+        && sales::settings::weakens_two_approvals(present, wanted)
+    {
+        return true;
+    }
+    let (Body::ChangeSettings(change), Some(before)) = (body, limit(present)) else {
+        return false;
+    };
+    let after = change.settings.as_ref().and_then(limit);
+    after.is_none_or(|after| after > before)
+}
+
+/// Daily credits can stay below the approval limit indefinitely, so one owner must not choose who
+/// receives them. Removing all recipients sends nothing anywhere.
+fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
     let Body::ChangeSettings(change) = body else {
-        return Ok(());
+        return false;
     };
-    let Some(wanted) = &change.settings else {
-        return Ok(());
-    };
+    let wanted = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
+    requires_two_approvals(present)
+        && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
+}
+
+/// Rejects a change of settings from the panel that relaxes a limit, or gives miners' income to others.
+fn settings_restriction(
+    view: &LedgerView<'_>,
+    present: &Settings,
+    wanted: &Settings,
+) -> ViewResult<Option<Rejection>> {
     let rule = wanted.operator_second_factor();
     let relaxes_2fa =
         rule != present.operator_second_factor() && rule != SecondFactorRule::Required;
-    let restricted = if relaxes_2fa && any_coin_requires_two_approvals(ledger)? {
+    let restricted = if relaxes_2fa && any_coin_requires_two_approvals(view)? {
         Some(("operator_second_factor", "relaxed"))
     } else {
         restricted_change(present, wanted).filter(|_| requires_two_approvals(present))
     };
-    let Some((field, verb)) = restricted else {
-        return Ok(());
-    };
-    let problem = format!(
-        "can be {verb} only on the command line, with `raftpool pool apply`, while two approvals \
-         are required"
-    );
-    Err(invalid(field, problem).into())
+    Ok(restricted.map(|(field, verb)| {
+        let problem = format!(
+            "can be {verb} only on the command line, with `raftpool pool apply`, while two \
+             approvals are required"
+        );
+        invalid(field, problem)
+    }))
 }
 
 /// The first restricted setting that changes, and how. Fees and incentives are credited daily without
@@ -81,8 +143,7 @@ fn restricted_change(
 }
 
 /// Roles and the 2FA rule hold for all coins.
-pub(super) fn any_coin_requires_two_approvals(ledger: &Draft<'_>) -> Result<bool, StateError> {
-    let view = ledger.view();
+pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResult<bool> {
     for coin in view.coins()? {
         let settings = view.in_coin(coin.params.id, |view| view.settings())?;
         if settings.as_ref().is_some_and(requires_two_approvals) {

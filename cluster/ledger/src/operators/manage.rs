@@ -160,8 +160,8 @@ pub(super) fn set_role(
     if user.role() < Role::Cashier && role >= Role::Cashier && has_security(books)? {
         if is_from_panel {
             // No delay would keep an owner from being both approvers.
-            user.is_unconfirmed_approver =
-                is_finalized(books, ACCESS_VERSION)? && any_coin_requires_two_approvals(books)?;
+            user.is_unconfirmed_approver = is_finalized(books, ACCESS_VERSION)?
+                && any_coin_requires_two_approvals(&books.view())?;
             user.approves_from_ms = match user.is_unconfirmed_approver {
                 true => 0,
                 false => books.time_ms.saturating_add(DELAY_MS),

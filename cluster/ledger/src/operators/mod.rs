@@ -27,7 +27,7 @@ use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
 use crate::version::{has_security, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key, sales};
+use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
 
 /// Every role, the least first.
 pub const ROLES: [Role; 5] = [
@@ -81,9 +81,13 @@ pub(crate) fn act(
     if session.kind() != CredentialKind::PanelSession {
         return Err(UserRejection::SessionOver.into());
     }
-    check_role(books, &operator, body)?;
     let has_security = has_security(books)?;
     let has_access_rules = is_finalized(books, ACCESS_VERSION)?;
+    // Nodes of an earlier version reject it for every role.
+    if matches!(body, Body::SetPrice(_)) && !has_access_rules {
+        return Err(UserRejection::SocketOnly.into());
+    }
+    check_role(books, &operator, body)?;
     // Stopping payments does no harm, and may be urgent.
     let is_pause = match body {
         Body::PausePayouts(pause) => pause.paused && has_security,
@@ -96,16 +100,8 @@ pub(crate) fn act(
         }
         check_second_factor(books, settings, &operator)?;
     }
-    if has_security && weakens_two_approvals(settings, body) {
-        return Err(UserRejection::ApprovalsWeakened.into());
-    }
-    require(
-        !redirects_fees_past_two_approvals(settings, body),
-        "fee_recipients_bps",
-        "can be changed only on the command line while two approvals are required",
-    )?;
-    if has_access_rules {
-        limits::check_settings(books, settings, body)?;
+    if let Some(rejection) = books.view().panel_restriction(settings, body)? {
+        return Err(rejection.into());
     }
     books.author_id = operator.id;
     require(
@@ -171,35 +167,6 @@ impl LedgerView<'_> {
             rule => rule == SecondFactorRule::Required,
         })
     }
-}
-
-fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
-    let limit = |settings: &Settings| {
-        let limit = settings.payout_approval_above_atomic;
-        limit.filter(|_| settings.payout_two_approvals)
-    };
-    if let Body::ChangeSettings(change) = body
-        && let Some(wanted) = &change.settings
-        && sales::settings::weakens_two_approvals(present, wanted)
-    {
-        return true;
-    }
-    let (Body::ChangeSettings(change), Some(before)) = (body, limit(present)) else {
-        return false;
-    };
-    let after = change.settings.as_ref().and_then(limit);
-    after.is_none_or(|after| after > before)
-}
-
-/// Daily credits can stay below the approval limit indefinitely, so one owner must not choose who
-/// receives them. Removing all recipients sends nothing anywhere.
-fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
-    let Body::ChangeSettings(change) = body else {
-        return false;
-    };
-    let wanted = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
-    requires_two_approvals(present)
-        && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
 }
 
 fn check_role(books: &Draft<'_>, operator: &User, body: &Body) -> Result<(), Stop> {

@@ -219,6 +219,10 @@ impl Party {
                 network: String::new(),
                 reason,
             }),
+            "SetPrice manual" => {
+                let price_nano = self.pick(&[1, 1_000_000_000_000]);
+                sample_price("USD", price_nano, self.pool.books.now_ms)
+            }
             "ChangeInvitation" => invitation(&self.pool.unique()),
             _ => self.funds_command(path),
         }

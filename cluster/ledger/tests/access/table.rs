@@ -37,6 +37,7 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
             ..PauseGateway::default()
         }),
         resolve_sale(0, SaleState::Reserved, SaleState::Returned),
+        sample_price("USD", 1, 0),
         // An empty address would equal a payee that is not set.
         as_user("", Change::UnfollowAddress("b".into())),
     ];

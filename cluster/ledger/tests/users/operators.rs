@@ -84,6 +84,7 @@ fn table() -> Vec<(Body, Option<Role>)> {
         (pause(|pause| pause.unexplained_nonce = 1), None),
         (pause(|pause| pause.executed_tx_hash = vec![1]), None),
         (Body::SettleBlock(confirmed), owner),
+        (sample_price("USD", 1, 0), owner),
         (pause_gateway(Provider::Stripe, true), support),
         (
             resolve_sale(1, SaleState::Reserved, SaleState::Returned),

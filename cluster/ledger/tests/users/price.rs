@@ -1,6 +1,6 @@
 //! The coin's price: an expired or held price is never the current one.
 
-use raftpool_ledger::view;
+use raftpool_ledger::{ACCESS_VERSION, view};
 
 use super::books::*;
 
@@ -253,4 +253,61 @@ fn a_seller_is_paid_on_chain_while_the_price_is_in_another_currency() {
     assert!(is_paid_on_chain(&ledger));
     act(&mut ledger, PriceAction::Clear, 0);
     assert!(!is_paid_on_chain(&ledger));
+}
+
+/// A ledger in which the owner `ann` is logged in to the panel.
+fn with_owner(version: u32) -> Books {
+    let mut books = Books::of_version(version);
+    books.done(create_user(10, "ann", Role::Owner));
+    books.done(log_in(10, CredentialKind::PanelSession, "ann"));
+    books.author = "ann".into();
+    books
+}
+
+fn in_panel(books: &Books, action: PriceAction) -> Body {
+    as_operator("ann", set(action, usd(100, books.now_ms)))
+}
+
+#[test]
+fn an_owner_sets_a_price_in_the_panel_from_version_12_and_never_reports_one() {
+    let mut earlier = with_owner(ACCESS_VERSION - 1);
+    earlier.refused(in_panel(&earlier, PriceAction::Override), SocketOnly);
+    assert!(!earlier.view().is_price_set_in_panel().unwrap());
+
+    let mut books = with_owner(ACCESS_VERSION);
+    books.refused(in_panel(&books, PriceAction::Report), SocketOnly);
+    books.done(in_panel(&books, PriceAction::Override));
+    assert_eq!(current(&books), Some(100));
+    books.done(in_panel(&books, PriceAction::Clear));
+    assert_eq!(current(&books), None);
+}
+
+/// P13
+#[test]
+fn while_two_approvals_are_required_the_price_changes_only_on_the_command_line() {
+    let two = |above_atomic, settings| Settings {
+        payout_two_approvals: true,
+        payout_approval_above_atomic: above_atomic,
+        ..settings
+    };
+    for requirement in [
+        change_settings(two(Some(5), sample_settings())),
+        change_settings(two(None, sample_settings())),
+        add_coin(sample_coin(), two(Some(5), sample_coin_settings())),
+    ] {
+        let mut books = with_owner(ACCESS_VERSION);
+        books.done(requirement);
+        for action in [
+            PriceAction::Override,
+            PriceAction::Accept,
+            PriceAction::Clear,
+        ] {
+            let Outcome::Rejected(rejection) = books.run(in_panel(&books, action)) else {
+                panic!("{action:?} was accepted");
+            };
+            assert!(rejection.to_string().contains("only on the command line"));
+        }
+        act(&mut books, PriceAction::Override, 7);
+        assert_eq!(current(&books), Some(7));
+    }
 }
