@@ -1,14 +1,18 @@
 //! Amounts of fiat currencies, as integers of their smallest payable unit.
 
 /// Currencies without a minor unit, and those in which PayPal or Stripe pays only whole amounts.
-const WHOLE: [&str; 19] = [
+pub const WHOLE_CURRENCIES: [&str; 19] = [
     "BIF", "CLP", "DJF", "GNF", "HUF", "ISK", "JPY", "KMF", "KRW", "MGA", "PYG", "RWF", "TWD",
     "UGX", "VND", "VUV", "XAF", "XOF", "XPF",
 ];
 
 /// The decimals of amounts in a currency: 0 or 2. Stored amounts depend on it, so it never changes.
 pub fn fiat_decimals(currency: &str) -> u32 {
-    if WHOLE.contains(&currency) { 0 } else { 2 }
+    if WHOLE_CURRENCIES.contains(&currency) {
+        0
+    } else {
+        2
+    }
 }
 
 /// An amount as a decimal number: "12.34".

@@ -20,7 +20,7 @@ pub(crate) mod verify;
 mod view;
 
 pub use destination::awaits_signature;
-pub use fiat::{fiat_decimals, fiat_text, fiat_value, parse_fiat};
+pub use fiat::{WHOLE_CURRENCIES, fiat_decimals, fiat_text, fiat_value, parse_fiat};
 pub use gateway::DIFFERENCES_MAX;
 pub use idempotency::key_prefix;
 pub use inherited::REVIEWED_MAX;

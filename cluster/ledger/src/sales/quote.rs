@@ -109,10 +109,7 @@ impl Market {
         if self.left_today_minor < terms.min_minor {
             return Err(NoSale::DailyLimit);
         }
-        let kept_bps = WHOLE_BPS.saturating_sub(terms.spread_bps);
-        let rate = u128::from(basis_points(price_nano, kept_bps));
-        let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&terms.currency));
-        let scale = u128::from(self.one_atomic) * u128::from(nano_per_minor);
+        let (rate, scale) = self.minor_per_atomic(price_nano);
         let value = u128::from(balance_atomic) * rate / scale;
         let limit_minor = max_minor.min(self.left_today_minor);
         let gross_minor = u64::try_from(value).unwrap_or(u64::MAX).min(limit_minor);
@@ -128,6 +125,24 @@ impl Market {
             net_minor: gross_minor - fee_minor,
         })
     }
+
+    /// The smallest balance that is worth the minimum sale.
+    fn minimum_atomic(&self) -> Option<u128> {
+        let (rate, scale) = self.minor_per_atomic(self.price_nano?);
+        let scaled = u128::from(self.terms.min_minor).checked_mul(scale)?;
+        (rate > 0).then(|| scaled.div_ceil(rate))
+    }
+
+    /// What an atomic unit is worth after the spread, as a numerator and a denominator.
+    fn minor_per_atomic(&self, price_nano: u64) -> (u128, u128) {
+        let kept_bps = WHOLE_BPS.saturating_sub(self.terms.spread_bps);
+        let rate = u128::from(basis_points(price_nano, kept_bps));
+        let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&self.terms.currency));
+        (
+            rate,
+            u128::from(self.one_atomic) * u128::from(nano_per_minor),
+        )
+    }
 }
 
 /// Quotes. Every method fails only when the state cannot be read.
@@ -138,6 +153,12 @@ impl LedgerView<'_> {
             Some((_, destination)) => self.quote_in(&self.market(now_ms)?, miner, &destination),
             None => Ok(Err(NoSale::NoDestination)),
         }
+    }
+
+    /// The smallest balance that the pool buys at this time's price, before a miner's own threshold;
+    /// none without a price.
+    pub fn sale_minimum_atomic(&self, now_ms: u64) -> ViewResult<Option<u128>> {
+        Ok(self.market(now_ms)?.minimum_atomic())
     }
 
     /// The addresses for which a sale can be reserved. Those whose last sale is oldest come first, so

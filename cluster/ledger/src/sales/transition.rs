@@ -20,6 +20,10 @@ use crate::users::check::require;
 use crate::users::store::{recount_sealed, sealing_key};
 use crate::version::is_finalized;
 use crate::version::known::ACCESS_VERSION;
+use crate::view::JournalEntry;
+
+/// Precedes the ID in the reason of a sale's journal entries, which have no other reference to it.
+const ENTRY_REASON: &str = "sale ";
 
 pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
     let missing = || invalid("sale_id", format!("sale {id} does not exist"));
@@ -103,6 +107,17 @@ pub(super) fn enter(
     save(ledger, sale)
 }
 
+/// The ID of the sale that a journal entry records. If one command changed several, it is the last.
+pub(super) fn sale_id_of(entry: &JournalEntry) -> Option<u64> {
+    let kinds = [
+        EntryKind::SaleReserved,
+        EntryKind::SalePaid,
+        EntryKind::SaleReturned,
+    ];
+    let id = entry.reason.strip_prefix(ENTRY_REASON)?.parse().ok();
+    id.filter(|_| kinds.contains(&entry.kind))
+}
+
 pub(super) fn set_reason(sale: &mut Sale, reason: &str) {
     reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].clone_into(&mut sale.reason);
 }
@@ -114,7 +129,7 @@ fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -
         Account::Sold => EntryKind::SalePaid,
         _ => EntryKind::SaleReturned,
     };
-    ledger.begin_entry(kind, Subject::Pool, &format!("sale {}", sale.id));
+    ledger.begin_entry(kind, Subject::Pool, &format!("{ENTRY_REASON}{}", sale.id));
     let mut open = ledger.open_miner(&sale.miner)?;
     if from == Account::Mature {
         check_room(ledger, amount_atomic)?;

@@ -4,6 +4,7 @@ use raftpool_proto::ledger::SalesHead;
 
 use super::destination::awaits_signature;
 use super::settings::is_offered;
+use super::transition::sale_id_of;
 use super::{Destination, Gateway, Sale};
 use crate::command::{GatewaySettings, Provider};
 use crate::incentives::day_of;
@@ -11,6 +12,7 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, text};
 use crate::users::{followed, pending_until_ms};
+use crate::view::JournalEntry;
 
 /// Sales. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
@@ -73,6 +75,12 @@ impl LedgerView<'_> {
     /// One sale.
     pub fn sale(&self, id: u64) -> Result<Option<Sale>> {
         self.load(key::sale(id))
+    }
+
+    /// The sale of an address that a journal entry records.
+    pub fn sale_of_entry(&self, entry: &JournalEntry, miner: &str) -> Result<Option<Sale>> {
+        let sale = sale_id_of(entry).map(|id| self.sale(id)).transpose()?;
+        Ok(sale.flatten().filter(|sale| sale.miner == miner))
     }
 
     /// The sale with an idempotency key.
