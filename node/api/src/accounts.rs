@@ -44,7 +44,7 @@ use crate::app::App;
 use crate::gateways::GatewayAccess;
 use crate::issuer::TokenIssuer;
 use crate::notices::Courier;
-use crate::problem::{self, Problem};
+use crate::problem::Problem;
 use hashing::Hashing;
 
 pub(crate) use caller::Caller;
@@ -243,7 +243,7 @@ fn metrics(registry: &Registry) -> Result<(IntCounterVec, IntCounter), prometheu
 }
 
 fn bad_field(field: &str, why: impl std::fmt::Display) -> Problem {
-    Problem::new(problem::BAD_BODY, format!("{field}: {why}"))
+    Problem::field(field, why)
 }
 
 /// 64 bits that stand for any number of bytes.

@@ -24,7 +24,7 @@ use crate::dto::block::MinerShare;
 use crate::dto::event;
 use crate::dto::incentive::BonusShare;
 use crate::dto::journal::ProofPart;
-use crate::dto::names::ResetReasonName;
+use crate::dto::names::{ProblemReasonName, ResetReasonName};
 use crate::dto::pool::Pool;
 use crate::parameters::min_index;
 use crate::problem::{INDEX_HEADER, ProblemBody, ProblemCode};
@@ -122,6 +122,7 @@ fn unnamed() -> Vec<(String, RefOr<Schema>)> {
     let mut schemas = named![
         ProblemBody,
         ProblemCode,
+        ProblemReasonName,
         MinerShare,
         ProofPart,
         BonusShare,

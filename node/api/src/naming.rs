@@ -5,14 +5,14 @@
 
 use raftpool_ledger::text::{self, WORKER_CHARS_MAX, is_of_worker};
 
-use crate::problem::{self, Problem};
+use crate::problem::Problem;
 use crate::typed::shorten;
 
 /// A label: without blanks around it, and without what a keyboard or a copied text adds unseen.
 pub(crate) fn label(given: &str) -> Result<String, Problem> {
     if given.trim().chars().any(is_break) {
-        let detail = "label: must be a single line without control characters";
-        return Err(Problem::new(problem::BAD_BODY, detail));
+        let problem = "must be a single line without control characters";
+        return Err(Problem::field("label", problem));
     }
     Ok(text::shown(given).trim().to_owned())
 }
@@ -30,11 +30,11 @@ pub(crate) fn worker(given: &str) -> Result<String, Problem> {
         return Ok(name.to_owned());
     }
     let detail = format!(
-        "worker: expected 1 to {WORKER_CHARS_MAX} letters, digits or the characters -_.:@, got \
+        "expected 1 to {WORKER_CHARS_MAX} letters, digits or the characters -_.:@, got \
          \"{}\"",
         shorten(name)
     );
-    Err(Problem::new(problem::BAD_BODY, detail))
+    Err(Problem::field("worker", detail))
 }
 
 #[cfg(test)]

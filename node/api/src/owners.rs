@@ -32,7 +32,7 @@ use crate::accounts::Caller;
 use crate::app::App;
 use crate::dto::owner::{OpenSession, OwnerChallenge};
 use crate::problem::{self, Problem};
-use crate::proposing;
+use crate::proposing::{self, Audience};
 use crate::reading::At;
 use crate::routes::asking::unknown_miner;
 use crate::typed::without_blanks;
@@ -209,11 +209,11 @@ pub(crate) async fn check_signed(
 ) -> Result<Signed, Problem> {
     let signature = without_blanks(signature);
     if !(1..=SIGNATURE_BYTES_MAX).contains(&signature.len()) {
-        let detail = "signature: expected the signature exactly as the wallet returned it";
-        return Err(Problem::new(problem::BAD_BODY, detail));
+        let detail = "expected the signature exactly as the wallet returned it";
+        return Err(Problem::field("signature", detail));
     }
     let form = app.issuer.check_signature_form(&signature);
-    form.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
+    form.map_err(|detail| Problem::new(problem::BAD_BODY, detail).about("signature"))?;
     let refused = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
     let challenge = Challenge::read_for(text, aim, miner).map_err(refused)?;
     let pool = pool_of(app, miner).await?;
@@ -264,7 +264,7 @@ pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
         let command = command_of(app, miner, closing(miner, &hash));
         // One that has ended meanwhile is no reason to leave the others open.
         if refusal_of(app, &command).await?.value.is_none() {
-            index = proposing::propose(&*app.cluster, command).await?;
+            index = proposing::propose(&*app.cluster, command, Audience::Public).await?;
         }
     }
     tracing::info!(miner, index, "all sessions of an address ended");
@@ -301,9 +301,9 @@ async fn propose(app: &App, miner: &str, what: &'static str, body: Body) -> Resu
             Rejection::User(UserRejection::StepUpNeeded) => problem::STEP_UP_REQUIRED,
             _ => problem::REFUSED,
         };
-        return Err(Problem::new(kind, rejection.to_string()).at(refusal.index));
+        return Err(Problem::rejected(kind, &rejection).at(refusal.index));
     }
-    let index = proposing::propose(&*app.cluster, command).await?;
+    let index = proposing::propose(&*app.cluster, command, Audience::Public).await?;
     tracing::info!(miner, what, index, "address owner action");
     Ok(index)
 }

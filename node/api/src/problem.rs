@@ -1,12 +1,16 @@
 //! Errors as `application/problem+json` (RFC 9457): what was wrong, and what would be right.
 
+use std::fmt::Display;
+
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use raftpool_ledger::{Rejection, UserRejection};
 use serde::{Deserialize, Serialize};
 use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::Schema;
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::dto::names::{ProblemReason, ProblemReasonName};
 use crate::dto::word::one_of;
 use crate::json::Plain;
 
@@ -133,7 +137,8 @@ kinds! {
 pub(crate) struct Problem {
     kind: Kind,
     detail: String,
-    parameter: Option<String>,
+    parameter: Option<Box<str>>,
+    reason: Option<ProblemReason>,
     index: Option<u64>,
     retry_after_s: Option<u64>,
 }
@@ -145,6 +150,7 @@ impl Problem {
             kind,
             detail: detail.into(),
             parameter: None,
+            reason: None,
             index: None,
             retry_after_s: None,
         }
@@ -152,9 +158,33 @@ impl Problem {
 
     /// A query parameter that cannot be used.
     pub(crate) fn parameter(name: &str, detail: impl Into<String>) -> Self {
+        Self::new(BAD_PARAMETER, detail).about(name)
+    }
+
+    /// An invalid field of the request body.
+    pub(crate) fn field(name: &str, problem: impl Display) -> Self {
+        Self::new(BAD_BODY, format!("{name}: {problem}")).about(name)
+    }
+
+    /// A rejection by the ledger, with its field and reason if it has them.
+    pub(crate) fn rejected(kind: Kind, rejection: &Rejection) -> Self {
+        let problem = Self {
+            reason: reason_of(rejection),
+            ..Self::new(kind, rejection.to_string())
+        };
+        match rejection {
+            Rejection::Invalid { field, .. } | Rejection::Fixed { field, .. } => {
+                problem.about(field)
+            }
+            _ => problem,
+        }
+    }
+
+    /// Names the parameter or field that the client must change.
+    pub(crate) fn about(self, name: &str) -> Self {
         Self {
             parameter: Some(name.into()),
-            ..Self::new(BAD_PARAMETER, detail)
+            ..self
         }
     }
 
@@ -185,6 +215,34 @@ impl Problem {
     }
 }
 
+fn reason_of(rejection: &Rejection) -> Option<ProblemReason> {
+    use {ProblemReason as Reason, UserRejection as User};
+    Some(match rejection {
+        Rejection::TooManyTokens { .. } | Rejection::TooManyOwnerSessions { .. } => {
+            Reason::LimitReached
+        }
+        Rejection::TooManyOwnerChanges { .. } => Reason::DailyLimitReached,
+        Rejection::UnknownMiner(_) => Reason::UnknownMiner,
+        Rejection::User(rejection) => match rejection {
+            User::NameTaken => Reason::NameTaken,
+            User::RegistrationClosed => Reason::RegistrationClosed,
+            User::Pending => Reason::AccountPending,
+            User::Suspended => Reason::AccountSuspended,
+            User::Exists(_) => Reason::AlreadyExists,
+            User::TooMany { .. } => Reason::LimitReached,
+            User::TooOften { .. } => Reason::DailyLimitReached,
+            User::ConfirmationOver => Reason::CodeExpired,
+            User::NotOwned(_) => Reason::NotOwned,
+            User::NewRecoveryMethod { .. } => Reason::RecoveryTooNew,
+            User::OperatorAccount | User::LastOwner => Reason::OperatorAccount,
+            User::OperatorFactorNeeded => Reason::OperatorFactorRequired,
+            User::OperatorFactorPending => Reason::OperatorFactorPending,
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
 /// Details of an error response (RFC 9457).
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Problem)]
@@ -200,9 +258,12 @@ pub struct ProblemBody {
     pub code: String,
     /// Explanation of what was wrong with this request and how to correct it.
     pub detail: String,
-    /// Name of the invalid query parameter.
+    /// Name of the invalid query parameter or body field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parameter: Option<String>,
+    /// The cause, if the error code has several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<ProblemReasonName>,
     /// Log index of the state that the response refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
@@ -230,7 +291,8 @@ impl IntoResponse for Problem {
             status: self.kind.status.as_u16(),
             code: self.kind.code.into(),
             detail: self.detail,
-            parameter: self.parameter,
+            parameter: self.parameter.map(String::from),
+            reason: self.reason.map(Into::into),
             index: self.index,
         };
         let mut response = (self.kind.status, Plain(body)).into_response();

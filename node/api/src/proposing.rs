@@ -12,21 +12,32 @@ use crate::problem::{self, Problem};
 /// Longest time a proposal is waited for, should the cluster itself know no bound.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Who reads an error. The cluster's causes name its nodes' internal addresses.
+#[derive(Clone, Copy)]
+pub(crate) enum Audience {
+    /// Anyone but an authenticated operator; the cause is logged instead.
+    Public,
+    /// An authenticated operator.
+    Operator,
+}
+
 /// Proposes a command and waits until it is applied; gives the log index it stands at.
 ///
 /// # Errors
 /// When the ledger refuses it, or it was not committed; the problem says which of both, and whether
 /// the command may still take effect.
-pub(crate) async fn propose(cluster: &dyn Cluster, command: Command) -> Result<u64, Problem> {
-    match commit(cluster, command).await? {
+pub(crate) async fn propose(
+    cluster: &dyn Cluster,
+    command: Command,
+    audience: Audience,
+) -> Result<u64, Problem> {
+    match commit(cluster, command, audience).await? {
         (index, None) => Ok(index),
         (index, Some(rejection @ Rejection::User(_))) => Err(refusal(&rejection).at(index)),
         (index, Some(rejection @ Rejection::SettingsChanged)) => {
             Err(Problem::new(problem::OVERTAKEN, rejection.to_string()).at(index))
         }
-        (index, Some(rejection)) => {
-            Err(Problem::new(problem::REFUSED, rejection.to_string()).at(index))
-        }
+        (index, Some(rejection)) => Err(Problem::rejected(problem::REFUSED, &rejection).at(index)),
     }
 }
 
@@ -34,6 +45,7 @@ pub(crate) async fn propose(cluster: &dyn Cluster, command: Command) -> Result<u
 pub(crate) async fn commit(
     cluster: &dyn Cluster,
     command: Command,
+    audience: Audience,
 ) -> Result<(u64, Option<Rejection>), Problem> {
     let proposed = tokio::time::timeout(PROPOSE_TIMEOUT, cluster.propose(command)).await;
     let answer = proposed.unwrap_or_else(|_| {
@@ -47,7 +59,7 @@ pub(crate) async fn commit(
             ..
         }) => Ok((index, Some(rejection))),
         Ok(Committed { index, .. }) => Ok((index, None)),
-        Err(error) => Err(not_committed(&error)),
+        Err(error) => Err(not_committed(&error, audience)),
     }
 }
 
@@ -56,13 +68,13 @@ pub(crate) async fn commit(
 pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
     let confirmed = cluster.linearize().await;
     confirmed.map(drop).map_err(|error| {
-        let detail =
-            format!("{error}; nothing has changed, so retry in a moment or try another node");
+        tracing::debug!(%error, "cannot confirm that this node is up to date for a request");
+        let detail = "nothing has changed, so retry in a moment or try another node";
         Problem::new(problem::NOT_CONFIRMED, detail)
     })
 }
 
-fn not_committed(error: &ProposeError) -> Problem {
+fn not_committed(error: &ProposeError, audience: Audience) -> Problem {
     let (kind, known) = match error {
         ProposeError::NotAccepted(_) => (
             problem::NOT_ACCEPTED,
@@ -77,5 +89,11 @@ fn not_committed(error: &ProposeError) -> Problem {
             "check the status on another node before retrying",
         ),
     };
-    Problem::new(kind, format!("{error}; {known}"))
+    match audience {
+        Audience::Operator => Problem::new(kind, format!("{error}; {known}")),
+        Audience::Public => {
+            tracing::warn!(%error, "cannot commit the command of a request");
+            Problem::new(kind, known)
+        }
+    }
 }

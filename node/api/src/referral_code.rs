@@ -2,7 +2,7 @@
 
 use crate::accounts::random_id;
 use crate::issuer::TokenIssuer;
-use crate::problem::{self, Problem};
+use crate::problem::Problem;
 use crate::typed::{shorten, trimmed, without_blanks};
 
 /// Without 0, o, 1, i and l, which are taken for each other.
@@ -28,8 +28,8 @@ pub(crate) fn read(typed: &str) -> Result<String, Problem> {
         return Ok(code.to_owned());
     }
     let detail = format!(
-        "code: expected {LENGTH} letters and digits, or a link with ref=CODE, got \"{}\"",
+        "expected {LENGTH} letters and digits, or a link with ref=CODE, got \"{}\"",
         shorten(trimmed(typed))
     );
-    Err(Problem::new(problem::BAD_BODY, detail))
+    Err(Problem::field("code", detail))
 }

@@ -103,7 +103,7 @@ pub enum UserRejection {
     OperatorAccount,
     /// The settings require a second factor of operators.
     #[error(
-        "operators must use two-factor authentication: add a 2FA method under Account, Security on \
+        "operators must use two-factor authentication: add a 2FA method under Account, Settings on \
          the public site"
     )]
     OperatorFactorNeeded,

@@ -192,7 +192,8 @@ impl Desk {
             return Ok(Err(rejection));
         }
         let command = compose(AUTHOR, self.clock.now_ms(), body);
-        let (index, rejection) = proposing::commit(&*self.cluster, command).await?;
+        let (index, rejection) =
+            proposing::commit(&*self.cluster, command, proposing::Audience::Public).await?;
         Ok(rejection.map_or(Ok(index), Err))
     }
 
@@ -293,5 +294,5 @@ pub(crate) fn refusal(rejection: &Rejection) -> Problem {
         },
         _ => problem::REFUSED,
     };
-    Problem::new(kind, rejection.to_string())
+    Problem::rejected(kind, rejection)
 }

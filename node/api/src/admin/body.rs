@@ -12,7 +12,7 @@ pub(super) type Answer<T> = Result<T, Problem>;
 /// The spelling that an address of a body is known under.
 pub(super) fn address_of(admin: &Admin, text: &str) -> Answer<String> {
     let address = admin.issuer.canonical_address(text);
-    address.map_err(|error| Problem::new(problem::BAD_BODY, format!("address: {error}")))
+    address.map_err(|error| Problem::field("address", error))
 }
 
 /// The same for the address that a path names.

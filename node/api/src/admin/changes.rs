@@ -28,7 +28,7 @@ use crate::issuer::TokenIssuer;
 use crate::naming::is_break;
 use crate::payouts::PayoutInsight;
 use crate::problem::{self, INDEX_HEADER, Problem};
-use crate::proposing;
+use crate::proposing::{self, Audience};
 use crate::reading::{At, Reader};
 use crate::typed::trimmed;
 
@@ -255,7 +255,7 @@ impl Admin {
         super::credited::check(self, &body).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
         let Author { name, uid, .. } = author;
-        match proposing::propose(&*self.cluster, command).await {
+        match proposing::propose(&*self.cluster, command, Audience::Operator).await {
             Ok(index) => {
                 let word = change.word();
                 tracing::info!(
@@ -312,10 +312,7 @@ pub(super) fn check_line(field: &str, given: &str, bytes_max: usize) -> Result<(
     } else {
         return Ok(());
     };
-    Err(Problem::new(
-        problem::BAD_BODY,
-        format!("{field}: {problem}"),
-    ))
+    Err(Problem::field(field, problem))
 }
 
 #[cfg(test)]

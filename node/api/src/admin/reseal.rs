@@ -59,7 +59,8 @@ pub(super) async fn step(
             admin.now_ms(),
             Body::Reseal(Reseal { values }),
         );
-        let index = proposing::propose(&*admin.cluster, command).await?;
+        let index =
+            proposing::propose(&*admin.cluster, command, proposing::Audience::Operator).await?;
         tracing::info!(
             author = author.name,
             key_id,

@@ -106,5 +106,5 @@ pub(super) fn whole(
         spell_addresses(&mut settings, |typed| admin.issuer.canonical_address(typed))?;
         Ok(settings)
     });
-    whole.map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))
+    whole.map_err(Problem::from)
 }

@@ -202,6 +202,23 @@ words! {
         /// The pool takes none of its shares for the time being.
         Banned = "banned",
     }
+    /// Cause of a rejection whose error code has several.
+    ProblemReason as "ProblemReason" {
+        NameTaken = "name_taken",
+        RegistrationClosed = "registration_closed",
+        AccountPending = "account_pending",
+        AccountSuspended = "account_suspended",
+        AlreadyExists = "already_exists",
+        LimitReached = "limit_reached",
+        DailyLimitReached = "daily_limit_reached",
+        CodeExpired = "code_expired",
+        NotOwned = "not_owned",
+        UnknownMiner = "unknown_miner",
+        RecoveryTooNew = "recovery_too_new",
+        OperatorAccount = "operator_account",
+        OperatorFactorRequired = "operator_factor_required",
+        OperatorFactorPending = "operator_factor_pending",
+    }
     /// Role of a node in the cluster.
     Role as "RoleName" {
         Leader = "leader",
@@ -307,10 +324,12 @@ pub type ProtocolName = Word<Protocol>;
 pub type EncryptionName = Word<Encryption>;
 /// How a worker is.
 pub type WorkerStateName = Word<WorkerState>;
+/// Cause of a rejection whose error code has several.
+pub type ProblemReasonName = Word<ProblemReason>;
 /// Role of a node in the cluster.
 pub type RoleName = Word<Role>;
 
-const ENTRY_KINDS: [EntryKind; 22] = [
+pub(crate) const ENTRY_KINDS: [EntryKind; 22] = [
     EntryKind::BlockFound,
     EntryKind::BlockSettled,
     EntryKind::BlockDistributed,

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::Decimal;
+use crate::problem::Problem;
 use crate::typed::shorten;
 
 pub use table::SettingsSection;
@@ -40,6 +41,12 @@ const REQUIRED: usize = 15;
 pub struct SettingsError {
     key: String,
     problem: String,
+}
+
+impl From<SettingsError> for Problem {
+    fn from(error: SettingsError) -> Self {
+        Self::field(&error.key, error.problem)
+    }
 }
 
 /// The keys and values of the `[settings]` configuration section, plus `network` and

@@ -12,7 +12,7 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
 use utoipa::{PartialSchema, ToSchema};
 
 use super::settings::Choice;
-use crate::problem::{self, Problem};
+use crate::problem::Problem;
 
 /// A closed set, each of which has a word in answers.
 pub trait Words: Copy + PartialEq + 'static {
@@ -49,7 +49,7 @@ impl<T: Words> Word<T> {
     /// The value of a request's field, in any case of letters.
     pub(crate) fn known(&self, field: &str) -> Result<T, Problem> {
         let named = Choice::<T>::named(self.as_str()).map(|choice| choice.0);
-        named.map_err(|why| Problem::new(problem::BAD_BODY, format!("{field}: {why}")))
+        named.map_err(|why| Problem::field(field, why))
     }
 }
 

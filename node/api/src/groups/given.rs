@@ -33,7 +33,7 @@ pub(crate) fn new_id(issuer: &dyn TokenIssuer) -> u64 {
 
 /// A field of the body that cannot be used.
 pub(crate) fn wrong(field: &str, why: impl std::fmt::Display) -> Problem {
-    Problem::new(problem::BAD_BODY, format!("{field}: {why}"))
+    Problem::field(field, why)
 }
 
 /// An address of the account as the ledger spells it; empty, which there means "each", for none.

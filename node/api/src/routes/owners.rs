@@ -408,24 +408,25 @@ async fn read_referral(
 }
 
 fn change_of(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
-    let bad_body = |detail| Problem::new(problem::BAD_BODY, detail);
+    let invalid = |problem: &str| Problem::field("payout_threshold_atomic", problem);
     let threshold = wanted.payout_threshold_atomic.map(|threshold| {
         let value = threshold.map_or(0, |threshold| threshold.0);
-        let too_much = |_| bad_body(format!("payout_threshold_atomic: {value} is too large"));
+        let too_much = |_| invalid(&format!("{value} is too large"));
         match threshold {
             // The ledger takes zero for "the pool's", which is said by null here.
-            Some(_) if value == 0 => Err(bad_body(
-                "payout_threshold_atomic: must be above zero, or null for the pool default".into(),
-            )),
+            Some(_) if value == 0 => {
+                Err(invalid("must be above zero, or null for the pool default"))
+            }
             _ => u64::try_from(value).map_err(too_much),
         }
     });
     if wanted.is_empty() {
-        return Err(bad_body("the request body contains no changes".into()));
+        let detail = "the request body contains no changes";
+        return Err(Problem::new(problem::BAD_BODY, detail));
     }
     let scheme = wanted.scheme.map(|name| match name {
         None => Ok(Scheme::Unspecified),
-        Some(name) => scheme("scheme", &name).map_err(|error| bad_body(error.to_string())),
+        Some(name) => scheme("scheme", &name).map_err(Problem::from),
     });
     Ok(ChangeByOwner {
         payout_threshold_atomic: threshold.transpose()?,

@@ -287,3 +287,31 @@ async fn a_node_that_is_cut_off_shows_an_account_to_nobody() -> Result<()> {
     pool.cluster.heal();
     browser.get(ACCOUNT).await?.expect(200).map(drop)
 }
+
+#[tokio::test]
+async fn an_error_names_its_field_or_reason_and_never_another_node() -> Result<()> {
+    let (pool, browser) = begin().await?;
+    let register = |name: &str| json!({"name": name, "password": PASSWORD});
+    let stranger = pool.browser();
+    let taken = stranger.post(ACCOUNT, register(NAME)).await?.expect(409)?;
+    assert_eq!(taken["reason"], "name_taken");
+    let invalid = stranger.post(ACCOUNT, register("!")).await?.expect(400)?;
+    assert_eq!(invalid["parameter"], "name");
+
+    pool.cluster
+        .fail_next(1, raftpool_ledger::testing::Fault::NotAccepted);
+    let rejected = stranger
+        .post(ACCOUNT, register("other"))
+        .await?
+        .expect(503)?;
+    let detail = "nothing has changed or will change, so it is safe to retry";
+    assert_eq!(rejected["detail"], detail);
+    pool.cluster
+        .fail_linearize("no response from node 2 at 10.0.0.2:5078");
+    let unconfirmed = browser.get(ACCOUNT).await?.expect(503)?;
+    assert!(
+        !unconfirmed.to_string().contains("10.0.0.2"),
+        "{unconfirmed}"
+    );
+    Ok(())
+}
