@@ -129,6 +129,7 @@ impl Command {
             | Self::Gateway(_)
             | Self::Pool(_)
             | Self::Price(_)
+            | Self::Branding(_)
             | Self::Token(_)
             | Self::Ban(_)
             | Self::Block(_)
@@ -175,7 +176,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
         Command::Gateway(args) => runtime()?.block_on(gateway::execute(args, option)),
         Command::Pool(args) => runtime()?.block_on(pool::execute(args, option)),
         Command::Price(args) => runtime()?.block_on(price::execute(args, option)),
-        Command::Branding(args) => runtime()?.block_on(branding::execute(args)),
+        Command::Branding(args) => runtime()?.block_on(branding::execute(args, option)),
         Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
         Command::Account(args) => runtime()?.block_on(account::execute(args)),
         Command::Notification(args) => runtime()?.block_on(notice::execute(args)),

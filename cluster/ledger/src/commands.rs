@@ -98,7 +98,8 @@ commands! { (books, settings, command)
         11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
         crate::coin::registry::add(books, command);
     MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(books, settings, command);
-    SetBranding(reason) "set_branding" 8 => crate::branding::set(books, command);
+    SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
+        crate::branding::set(books, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
         shares::credit(books, settings, command);

@@ -97,7 +97,8 @@ impl Coins {
         self.slots.iter().filter_map(|(_, slot)| slot.get())
     }
 
-    fn cached_id(&self, name: &str) -> Option<CoinId> {
+    /// The coin of this name, if it has been served before.
+    pub(crate) fn cached_id(&self, name: &str) -> Option<CoinId> {
         let is_named = |coin: &&Coin| coin.name.eq_ignore_ascii_case(name);
         self.cached().find(is_named).map(|coin| coin.params.id)
     }

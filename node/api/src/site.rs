@@ -15,10 +15,12 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use raftpool_ledger::coin::CoinId;
 use sha2::{Digest, Sha256};
 
 use crate::app::App;
 use crate::branding::page::with_branding;
+use crate::coins::split_page;
 use crate::compatibility::is_xelis_pool_path;
 use crate::dto::branding::Branding;
 use crate::reading::entity_tag;
@@ -153,7 +155,14 @@ pub(crate) async fn show(
         true => app.branding_if_readable().await,
         false => None,
     };
-    let branding = stored.map(|stored| Branding::new(stored, app.about.pool_name.as_deref()));
+    let name = split_page(uri.path()).map(|(name, _)| name);
+    let coin = name.map_or(Some(CoinId::DEFAULT), |name| app.coins.cached_id(name));
+    let branding = stored.map(|stored| {
+        let configured_name = app.about.pool_name.as_deref();
+        let mut branding = Branding::new(stored, coin.unwrap_or_default(), configured_name);
+        branding.headline = branding.headline.filter(|_| coin.is_some());
+        branding
+    });
     let urls = app.hub.api_urls();
     app.site
         .answer(&method, uri, &headers, &urls, branding.as_ref())

@@ -13,6 +13,7 @@ use raftpool_ledger::branding::LOGO_BYTES_MAX;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{LookArgs, reason};
+use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
 /// More than the longest terms take in UTF-8; the ledger counts their characters.
@@ -55,7 +56,7 @@ pub(crate) struct SetArgs {
     /// Colour of links and buttons, such as 1d4ed8
     #[arg(long, alias = "accent-color", value_name = "HEX", group = "change")]
     accent_colour: Option<String>,
-    /// Heading of the home page
+    /// Heading of the home page of the coin that --coin selects
     #[arg(long, value_name = "TEXT", group = "change")]
     headline: Option<String>,
     /// Banner at the top of every page
@@ -92,16 +93,24 @@ enum Field {
     Terms,
 }
 
-pub(super) async fn execute(command: &BrandingCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(
+    command: &BrandingCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
     match command {
         BrandingCommand::Show(args) => {
             let client = AdminClient::of(&args.config)?;
+            let client = client.select(option, Access::Ordinary).await?;
             let shown = client.show(paths::BRANDING, args.output, |at| listing(&at.value));
             shown.await?;
         }
         BrandingCommand::Set(args) => {
             let request = request_of(args)?;
-            let client = AdminClient::of(&args.config)?;
+            let mut client = AdminClient::of(&args.config)?;
+            // All coins share the other fields.
+            if request.headline.is_some() {
+                client = client.select(option, Access::Ordinary).await?;
+            }
             client.post(paths::SET_BRANDING, &request).await?;
             println!("updated the branding");
         }

@@ -13,14 +13,21 @@ use raftpool_proto::ledger::{self as row, BrandingContent};
 
 use crate::audits::audit;
 use crate::check::check_reason;
+use crate::coin::CoinId;
 use crate::command::SetBranding;
 use crate::draft::Draft;
 use crate::key::Key;
 use crate::stop::Stop;
-use crate::{Outcome, key};
+use crate::{Outcome, Rejection, key};
 
-/// The command version that introduced branding.
-pub const BRANDING_VERSION: u32 = 8;
+/// The headline of a coin's home page; empty if none is set.
+pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
+    if coin.is_default() {
+        return &branding.headline;
+    }
+    let headline = branding.coin_headlines.get(&coin.number());
+    headline.map_or("", String::as_str)
+}
 
 pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, Stop> {
     check_reason(&command.reason)?;
@@ -30,12 +37,18 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
     for (field, given) in [
         (&mut after.name, &command.name),
         (&mut after.accent_colour, &command.accent_colour),
-        (&mut after.headline, &command.headline),
         (&mut after.announcement, &command.announcement),
     ] {
         if let Some(given) = given {
             field.clone_from(given);
         }
+    }
+    if let Some(headline) = &command.headline {
+        let coin = CoinId::new(command.headline_coin);
+        if ledger.view().coins()?.iter().all(|it| it.params.id != coin) {
+            return Err(Rejection::UnknownCoin(coin).into());
+        }
+        set_headline(&mut after, coin, headline);
     }
     if let Some(links) = &command.links {
         after.links.clone_from(&links.items);
@@ -55,6 +68,17 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
         audit(ledger, &command.reason, change)?;
     }
     Ok(Outcome::Done)
+}
+
+fn set_headline(branding: &mut Branding, coin: CoinId, headline: &str) {
+    let others = &mut branding.coin_headlines;
+    if coin.is_default() {
+        headline.clone_into(&mut branding.headline);
+    } else if headline.is_empty() {
+        others.remove(&coin.number());
+    } else {
+        others.insert(coin.number(), headline.to_owned());
+    }
 }
 
 /// Stores the content and returns its hash; empty content is deleted and has an empty hash.

@@ -2,6 +2,7 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
+use raftpool_ledger::testing::SAMPLE_COIN;
 
 pub fn story() -> Vec<Body> {
     let link = BrandLink {
@@ -17,5 +18,16 @@ pub fn story() -> Vec<Body> {
         links: Some(BrandLinks { items: vec![link] }),
         terms: Some("One.\nTwo.".into()),
         logo: Some(b"\x89PNG\r\n\x1a\n".to_vec()),
+        headline_coin: 0,
     })]
+}
+
+/// Requires command version 12 and a second coin.
+pub fn headline_of_another_coin() -> Body {
+    Body::SetBranding(SetBranding {
+        reason: "golden".into(),
+        headline: Some("Mine Monero with Acme".into()),
+        headline_coin: SAMPLE_COIN.field(),
+        ..SetBranding::default()
+    })
 }

@@ -74,6 +74,7 @@ pub fn story() -> Vec<Body> {
     story.extend(super::refunds::story());
     story.extend(super::payees::story());
     story.extend(super::approvals::story());
+    story.push(super::branding::headline_of_another_coin());
     story
 }
 

@@ -1,6 +1,8 @@
 //! The pool's branding: what it accepts, and what it leaves in the audit log.
 
-use raftpool_ledger::branding::LOGO_BYTES_MAX;
+use raftpool_ledger::branding::{LOGO_BYTES_MAX, headline_of};
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::version_needed;
 
 use super::books::*;
 
@@ -92,4 +94,27 @@ fn unsafe_or_oversized_branding_is_rejected() {
         ledger.invalid(body, field);
     }
     assert_eq!(ledger.view().branding().unwrap(), before);
+}
+
+#[test]
+fn each_coin_has_a_headline_of_its_own() {
+    let headline = |coin: CoinId, text: &str| {
+        set(|it| (it.headline, it.headline_coin) = (Some(text.into()), coin.field()))
+    };
+    let headlines = |ledger: &Books| {
+        let branding = ledger.view().branding().unwrap();
+        [CoinId::DEFAULT, SAMPLE_COIN].map(|coin| headline_of(&branding, coin).to_owned())
+    };
+    let mut ledger = Books::new();
+    let second = headline(SAMPLE_COIN, "Second");
+    assert_eq!(version_needed(&second), 12);
+    ledger.refused(second.clone(), Rejection::UnknownCoin(SAMPLE_COIN));
+    ledger.done(add_coin(sample_coin(), sample_coin_settings()));
+    ledger.done(headline(CoinId::DEFAULT, "First"));
+    assert_eq!(headlines(&ledger), ["First", ""]);
+    ledger.done(second);
+    assert_eq!(headlines(&ledger), ["First", "Second"]);
+    ledger.done(headline(SAMPLE_COIN, ""));
+    assert_eq!(headlines(&ledger), ["First", ""]);
+    assert!(ledger.view().branding().unwrap().coin_headlines.is_empty());
 }

@@ -5,11 +5,12 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use raftpool_ledger::branding::BRANDING_VERSION;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::text::shown;
 use raftpool_ledger::version::check_finalized;
+use raftpool_ledger::version_needed;
 
 use super::body::{Answer, Given, of_body};
 use super::changes::{Admin, Author, Peer};
@@ -45,24 +46,24 @@ async fn change(
 ) -> Answer<Changed> {
     let request = of_body(body)?;
     let author = Author::new(request.author.clone(), &request.reason, peer)?;
-    let body = Body::SetBranding(command_of(request)?);
+    let body = Body::SetBranding(command_of(request, admin.coin_id)?);
     let _turn = admin.turn().await?;
     admin.catch_up().await?;
     let finalized = admin.reader.read(None, |view| view.finalized_version());
-    check_finalized(BRANDING_VERSION, finalized.await?.value.version)
+    check_finalized(version_needed(&body), finalized.await?.value.version)
         .map_err(|error| Problem::new(problem::NOT_FINALIZED, error.to_string()))?;
     admin
         .propose(&author, ChangeKind::BrandingChanged, body)
         .await
 }
 
-fn command_of(request: BrandingRequest) -> Answer<SetBranding> {
+fn command_of(request: BrandingRequest, coin: CoinId) -> Answer<SetBranding> {
     let logo = request
         .logo
         .map(|text| STANDARD.decode(without_blanks(&text)));
     let logo = logo
         .transpose()
-        .map_err(|_| Problem::new(problem::BAD_BODY, "logo: expected base64"))?;
+        .map_err(|_| Problem::field("logo", "expected base64"))?;
     let links = request.links.map(|links| {
         let items = links.iter().map(|link| BrandLink {
             label: line(&link.label),
@@ -77,6 +78,7 @@ fn command_of(request: BrandingRequest) -> Answer<SetBranding> {
         name: request.name.as_deref().map(line),
         accent_colour: request.accent_colour.as_deref().map(colour),
         headline: request.headline.as_deref().map(line),
+        headline_coin: request.headline.map_or(0, |_| coin.field()),
         announcement: request.announcement.as_deref().map(line),
         links,
         terms: request.terms.as_deref().map(lines),

@@ -1,18 +1,74 @@
-//! Embeds the branding in the site's page, so that the first paint already has it.
+//! Embeds the branding in the site's page, for the first paint and for previews of shared links.
 
 use crate::dto::branding::Branding;
 
-/// The page with the pool's name as its title, followed by the branding as a JSON data block.
-/// Browsers do not run such a block, so the content security policy needs no entry for it.
+/// The page with the pool's name as its title and the headline as its description, followed by the
+/// branding as a JSON data block. Browsers do not run such a block, so the content security policy
+/// needs no entry for it.
 pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
+    let mut html = html.to_owned();
+    for (name, text) in [
+        ("og:title", Some(&branding.name)),
+        ("og:description", branding.headline.as_ref()),
+        ("description", branding.headline.as_ref()),
+    ] {
+        let changed = text.and_then(|text| with_meta(&html, name, text));
+        html = changed.unwrap_or(html);
+    }
     let (before, rest) = html.split_once("<title>")?;
     let (_, after) = rest.split_once("</title>")?;
-    // Only `<` can end either element, and JSON has it only inside strings.
-    let title = branding.name.replace('&', "&amp;").replace('<', "&lt;");
+    let title = escaped(&branding.name);
+    // Only `<` can end the element, and JSON has it only inside strings.
     let data = serde_json::to_string(branding).ok()?;
     let data = data.replace('<', "\\u003c");
     Some(format!(
         "{before}<title>{title}</title>\
          <script type=\"application/json\" id=\"branding\">{data}</script>{after}"
     ))
+}
+
+/// Replaces the content of a `meta` element, in which it must directly follow the name.
+fn with_meta(html: &str, name: &str, text: &str) -> Option<String> {
+    let (before, rest) = html.split_once(&format!("=\"{name}\""))?;
+    let (_, after) = rest
+        .trim_start()
+        .strip_prefix("content=\"")?
+        .split_once('"')?;
+    Some(format!(
+        "{before}=\"{name}\" content=\"{}\"{after}",
+        escaped(text)
+    ))
+}
+
+/// Text for an element or a quoted attribute.
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('"', "&quot;")
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::branding as ledger;
+    use raftpool_ledger::coin::CoinId;
+
+    use super::*;
+
+    #[test]
+    fn the_previews_of_the_dashboards_page_follow_the_branding() {
+        let stored = ledger::Branding {
+            name: "A & B".into(),
+            headline: "\"><b>Mine".into(),
+            ..ledger::Branding::default()
+        };
+        let html = include_str!("../../../../dashboard/index.html");
+        let page = with_branding(html, &Branding::new(stored, CoinId::DEFAULT, None)).unwrap();
+        for expected in [
+            r#"property="og:title" content="A &amp; B""#,
+            r#"property="og:description" content="&quot;>&lt;b>Mine""#,
+            r#"name="description" content="&quot;>&lt;b>Mine""#,
+        ] {
+            assert!(page.contains(expected), "{expected} is not in {page}");
+        }
+    }
 }

@@ -3,7 +3,10 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::StateError;
-use raftpool_ledger::branding::{self as ledger, BrandingChanged, image_type, parse_colour};
+use raftpool_ledger::branding::{
+    self as ledger, BrandingChanged, headline_of, image_type, parse_colour,
+};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -20,7 +23,7 @@ pub struct Branding {
     pub logo_path: Option<String>,
     /// Colours derived from the accent colour; null if none is set.
     pub palette: Option<Palette>,
-    /// Heading of the home page; null if none is set.
+    /// Heading of this coin's home page; null if none is set.
     pub headline: Option<String>,
     /// Announcement for every page; null if there is none.
     pub announcement: Option<String>,
@@ -71,7 +74,7 @@ pub struct BrandingSettings {
     pub name: String,
     /// The accent colour, as `#rrggbb`.
     pub accent_colour: String,
-    /// Heading of the home page.
+    /// Heading of this coin's home page.
     pub headline: String,
     /// Announcement for every page.
     pub announcement: String,
@@ -100,7 +103,7 @@ pub struct BrandingRequest {
     /// The accent colour, as three or six hex digits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accent_colour: Option<String>,
-    /// Heading of the home page; at most 120 characters.
+    /// Heading of this coin's home page; at most 120 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub headline: Option<String>,
     /// Announcement for every page; at most 300 characters.
@@ -123,17 +126,21 @@ pub fn encode_logo(image: &[u8]) -> String {
 }
 
 impl Branding {
-    pub(crate) fn new(stored: ledger::Branding, configured_name: Option<&str>) -> Self {
+    pub(crate) fn new(
+        stored: ledger::Branding,
+        coin: CoinId,
+        configured_name: Option<&str>,
+    ) -> Self {
         let if_set = |text: String| Some(text).filter(|text| !text.is_empty());
         let logo_hash = if_set(hex::encode(&stored.logo_hash));
         Self {
             links: links_of(&stored),
+            headline: if_set(headline_of(&stored, coin).to_owned()),
             logo_path: logo_hash.map(|hash| format!("/api/v1/branding/logo/{hash}")),
             palette: parse_colour(&stored.accent_colour).map(palette),
             has_terms: !stored.terms_hash.is_empty(),
             name: if_set(stored.name)
                 .unwrap_or_else(|| configured_name.unwrap_or(DEFAULT_NAME).to_owned()),
-            headline: if_set(stored.headline),
             announcement: if_set(stored.announcement),
         }
     }
@@ -148,9 +155,9 @@ impl BrandingSettings {
         });
         Ok(Self {
             links: links_of(&stored),
+            headline: headline_of(&stored, view.coin_id()).to_owned(),
             name: stored.name,
             accent_colour: stored.accent_colour,
-            headline: stored.headline,
             announcement: stored.announcement,
             terms: view.branding_terms()?,
             logo_url: logo_url.unwrap_or_default(),
@@ -178,15 +185,17 @@ pub(super) fn summary(change: &BrandingChanged) -> String {
     parts.collect::<Vec<_>>().join("; ")
 }
 
-fn fields(stored: ledger::Branding) -> [(&'static str, String); 7] {
+fn fields(stored: ledger::Branding) -> [(&'static str, String); 8] {
     let links = stored.links.iter();
     let links = links.map(|link| format!("{} ({})", link.label, link.url));
     let links = links.collect::<Vec<_>>().join(", ");
+    let others = Vec::from_iter(stored.coin_headlines.into_values()).join(", ");
     let short = |hash: &[u8]| hex::encode(hash.get(..6).unwrap_or(hash));
     [
         ("name", stored.name),
         ("accent colour", stored.accent_colour),
         ("headline", stored.headline),
+        ("headlines of other coins", others),
         ("announcement", stored.announcement),
         ("links", links),
         ("terms", short(&stored.terms_hash)),

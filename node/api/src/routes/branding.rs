@@ -23,7 +23,9 @@ use crate::reading::{At, entity_tag};
 pub(crate) async fn branding(State(app): State<App>, asked: Asked) -> Answer<Branding> {
     let stored = app.reader.read(asked.min_index, |view| view.branding());
     let configured_name = app.about.pool_name.as_deref();
-    Ok(stored.await?.map(|it| Branding::new(it, configured_name)))
+    Ok(stored
+        .await?
+        .map(|it| Branding::new(it, app.coin_id, configured_name)))
 }
 
 /// Get the pool's terms of service.

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::{IntGauge, Registry};
-use raftpool_api::{About, CoinParts, Condition, HealthCoinParts, HealthParts, HealthServer};
+use raftpool_api::{
+    About, AdminParts, CoinParts, Condition, HealthCoinParts, HealthParts, HealthServer,
+};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{CoinDefinition, Settings};
 use raftpool_ledger::testing::{SAMPLE_COIN, add_coin, sample_coin, sample_coin_settings};
@@ -18,6 +20,7 @@ use serde_json::{Value, json};
 use crate::doubles::TestFacts;
 use crate::metrics::parse;
 use crate::owners::{code_of, send, sign};
+use crate::socket::{AdminSocket, by_otto, coin_parts, parts};
 use crate::support::{ALICE, BOB, TestControl, TestIssuer, TestPool};
 
 const XELIS: &str = "/api/v1";
@@ -94,6 +97,42 @@ async fn a_coin_is_served_from_the_moment_that_the_ledger_has_it() -> Result<()>
         .await?;
     let page = pool.get(&format!("/coins/monero/miner/{BOB}")).await?;
     assert!(page.text().await?.starts_with("<!doctype html>"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_coin_has_its_own_headline_and_shares_the_name() -> Result<()> {
+    let pool = two_coins().await?;
+    let socket = AdminSocket::with(AdminParts {
+        coins: [CoinId::DEFAULT, SAMPLE_COIN].map(coin_parts).into(),
+        ..parts(&pool.cluster)
+    });
+    let socket = socket.await?;
+    let first = by_otto(json!({"name": "Acme", "headline": "Mine XELIS"}));
+    socket.post("/admin/v1/branding", &first).await?;
+    let path = format!("{MONERO}/branding");
+    assert_eq!(pool.json(&path).await?["headline"], Value::Null);
+
+    let admin = "/admin/v1/coins/monero/branding";
+    socket
+        .post(admin, &by_otto(json!({"headline": "Mine Monero"})))
+        .await?;
+    assert_eq!(socket.get(admin).await?["headline"], "Mine Monero");
+    for (api, page, headline) in [
+        (XELIS, "/", "Mine XELIS"),
+        (MONERO, "/coins/monero", "Mine Monero"),
+    ] {
+        let branding = pool.json(&format!("{api}/branding")).await?;
+        assert_eq!(
+            [&branding["name"], &branding["headline"]],
+            ["Acme", headline]
+        );
+        let page = pool.get(page).await?.text().await?;
+        assert!(
+            page.contains(&format!(r#""headline":"{headline}""#)),
+            "{page}"
+        );
+    }
     Ok(())
 }
 
