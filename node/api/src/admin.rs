@@ -26,6 +26,7 @@ mod impose;
 pub(crate) mod invitations;
 mod members;
 mod miners;
+pub(crate) mod overview;
 mod payouts;
 mod price;
 mod reconcile;

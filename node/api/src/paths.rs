@@ -34,8 +34,9 @@ use crate::dto::journal::BlockProof;
 use crate::dto::miner::MinerDetail;
 use crate::dto::miner_admin::{LargestMiners, MinerWorkers};
 use crate::dto::panel::{
-    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, ResealRequest,
-    ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest, Users,
+    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, PoolOverview,
+    ResealRequest, ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest,
+    Users,
 };
 use crate::dto::payout::{PaymentProof, PayoutSummary};
 use crate::dto::pool::PoolAndNode;
@@ -347,6 +348,8 @@ paths! {
 paths! {
     /// Who is logged in, and what the role allows.
     OPERATOR: Get<Operator> = "/admin/v1/operator";
+    /// The main figures of a coin.
+    OVERVIEW: Get<At<PoolOverview>> = "/admin/v1/overview";
     /// What somebody should look at, and the nodes.
     HEALTH: Get<At<PoolHealth>> = "/admin/v1/health";
     /// What to do about a finding.

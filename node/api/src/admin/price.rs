@@ -1,4 +1,4 @@
-//! The coin's price on the admin socket.
+//! Showing and changing the coin's price.
 
 use axum::extract::State;
 use axum::routing::get;
@@ -47,6 +47,10 @@ async fn change(
     body: Given<PriceRequest>,
 ) -> Answer<Changed> {
     let request = of_body(body)?;
+    let confirmation = match peer {
+        Peer::Socket { .. } => "repeat the command with --confirm",
+        Peer::Panel(_) => "confirm it",
+    };
     let author = Author::new(request.author, &request.reason, peer)?;
     let _turn = admin.turn().await?;
     let (action, price) = match request.change {
@@ -64,7 +68,7 @@ async fn change(
                 expires_at_ms: set_at_ms.saturating_add(lifetime_ms),
             };
             if !is_confirmed {
-                check_plausible(&admin, price.clone().into()).await?;
+                check_plausible(&admin, price.clone().into(), confirmation).await?;
             }
             (PriceAction::Override, Some(price))
         }
@@ -80,7 +84,7 @@ async fn change(
 }
 
 /// Sales cannot be undone, so a mistyped price must not take effect for even a moment.
-async fn check_plausible(admin: &Admin, price: command::Price) -> Answer<()> {
+async fn check_plausible(admin: &Admin, price: command::Price, confirmation: &str) -> Answer<()> {
     let (currency, now_ms) = (price.currency.clone(), price.set_at_ms);
     let reader = &admin.reader;
     let read = reader.read(None, move |view| view.reference_price(&currency, now_ms));
@@ -96,9 +100,9 @@ async fn check_plausible(admin: &Admin, price: command::Price) -> Answer<()> {
     };
     let detail = format!(
         "cannot set the price: {} {problem} the last known price, {}; gateways buy balances at this \
-         price, so check it, and then repeat the command with --confirm",
+         price, so check it, and then {confirmation}",
         price_text(&price),
         price_text(&reference),
     );
-    Err(Problem::new(problem::BAD_BODY, detail))
+    Err(Problem::new(problem::BAD_BODY, detail).about("is_confirmed"))
 }

@@ -1,15 +1,18 @@
-//! Warnings about a change of settings, shown by the admin panel and by `raftpool pool apply`.
+//! Reviews a change of settings, for the admin panel and for `raftpool pool apply`.
 
+use axum::Extension;
 use axum::extract::State;
-use raftpool_ledger::command::{Role, Settings, UserState};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ChangeSettings, Command, Role, Settings, UserState};
+use raftpool_ledger::compose;
 use raftpool_ledger::sales::{are_terms_worse, highest_charge_bps};
 use raftpool_ledger::settings::{SCHEMES, fee_bps};
 use raftpool_ledger::view::scheme_name;
 
 use super::body::{Answer, Given, of_body};
-use super::changes::Admin;
+use super::changes::{Admin, Peer};
 use super::settings::whole;
-use crate::dto::finance::{ReviewRequest, SettingsReview};
+use crate::dto::finance::{ReviewRequest, SettingError, SettingsReview};
 use crate::reading::At;
 
 /// Raising a fee above this is implausible.
@@ -21,11 +24,14 @@ const JUMP_BPS: u32 = 200;
 /// `POST /admin/v1/settings/review`
 pub(super) async fn review(
     State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
     body: Given<ReviewRequest>,
 ) -> Answer<At<SettingsReview>> {
     let request: ReviewRequest = of_body(body)?;
     let present = admin.settings(None).await?.value.unwrap_or_default();
     let wanted = whole(&admin, request.settings, Some(&present))?;
+    let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel(_)), admin.now_ms());
+    let coin = admin.coin_id.field();
     admin
         .reader
         .read(None, move |view| {
@@ -48,7 +54,21 @@ pub(super) async fn review(
                     view.currency()?.amount(view.pool_fees()?.available_atomic)
                 ));
             }
-            Ok(SettingsReview { warnings })
+            let body = Body::ChangeSettings(ChangeSettings {
+                settings: Some(wanted),
+                reason: "review".into(),
+                replaces: None,
+            });
+            let restriction = view.panel_restriction(&present, &body)?;
+            let command = Command {
+                coin,
+                ..compose("review", now_ms, body)
+            };
+            let rejection = view.refusal_of(&command)?;
+            let is_restricted = rejection.is_none();
+            let rejection = rejection.or(restriction.filter(|_| is_in_panel));
+            let errors = Vec::from_iter(rejection.map(|it| SettingError::new(it, is_restricted)));
+            Ok(SettingsReview { warnings, errors })
         })
         .await
 }
@@ -79,7 +99,7 @@ fn sale_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
     let charge_bps = highest_charge_bps(&after);
     if charge_bps > u64::from(USUAL_FEE_BPS_MAX) {
         warnings.push(format!(
-            "the spread and the fee take {} of the smallest sale, which is unusual",
+            "the exchange and payment fees take {} of the smallest payment, which is unusual",
             percent(charge_bps)
         ));
     }
@@ -112,7 +132,7 @@ mod tests {
         };
         let (usual, harsh) = (with(200, 100, 25), with(2_000, 2_000, 390));
         let warnings = sale_warnings(&usual, &harsh);
-        assert!(warnings[0].contains("take 98.40% of the smallest sale"));
+        assert!(warnings[0].contains("take 98.40% of the smallest payment"));
         assert!(warnings[1].contains("nothing is sold for 48 hours"));
         assert_eq!(sale_warnings(&Settings::default(), &harsh).len(), 1);
         assert_eq!(sale_warnings(&usual, &with(201, 100, 25)).len(), 1);

@@ -1,6 +1,6 @@
 //! The pool's own fees and income, as operators see them.
 
-use raftpool_ledger::view;
+use raftpool_ledger::{Rejection, view};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -112,4 +112,32 @@ pub struct ReviewRequest {
 pub struct SettingsReview {
     /// Changes that are allowed, but are likely mistakes or have an immediate effect on funds.
     pub warnings: Vec<String>,
+    /// Why the change would be rejected. Only the first cause is reported.
+    #[serde(default)]
+    pub errors: Vec<SettingError>,
+}
+
+/// A cause for which a change of settings would be rejected.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingError {
+    /// Key of the setting, such as `gateway.min_minor`; null if the cause is not a single setting.
+    pub field: Option<String>,
+    /// What is wrong with it.
+    pub problem: String,
+    /// Whether the value is valid, but two approvals restrict the change to the command line.
+    pub is_restricted: bool,
+}
+
+impl SettingError {
+    pub(crate) fn new(rejection: Rejection, is_restricted: bool) -> Self {
+        let (field, problem) = match rejection {
+            Rejection::Invalid { field, problem } => (Some(field.to_owned()), problem),
+            other => (None, other.to_string()),
+        };
+        Self {
+            field,
+            problem,
+            is_restricted,
+        }
+    }
 }

@@ -10,6 +10,9 @@ use super::cluster::ClusterStatus;
 use super::destination::PaymentDestination;
 use super::names::OperatorRoleName;
 use super::node::Daemon;
+use super::pool::Active;
+use super::price::Price;
+use super::series::Series;
 use super::settings::SettingField;
 use super::{Decimal, Page};
 use crate::accounts::Accounts;
@@ -23,14 +26,32 @@ pub struct Operator {
     pub role: OperatorRoleName,
     /// Whether two-factor authentication (2FA) is enabled.
     pub has_second_factor: bool,
-    /// The endpoints to which the role may send POST requests.
+    /// The endpoints to which the role may send POST requests. The price's is omitted while the
+    /// price can be changed only on the command line.
     pub may_post: Vec<String>,
     /// Form fields for the settings that this node supports.
     pub setting_fields: Vec<SettingField>,
+    /// The currencies whose amounts have no decimals; all others have two.
+    pub whole_currencies: Vec<&'static str>,
     /// URL of the public site, where operators set up 2FA; null if it is not configured.
     pub site_url: Option<String>,
     /// Current time on the responding node.
     pub now_ms: u64,
+}
+
+/// Response of `GET /admin/v1/overview`: the main figures of one coin.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PoolOverview {
+    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
+    pub hashrate: u64,
+    /// Online miners and workers; at most ten seconds old.
+    pub active: Active,
+    /// The pool's work in the last 24 hours, by hour.
+    pub series: Series,
+    /// Total owed to miners.
+    pub liabilities_atomic: Decimal,
+    /// The price in use; null if there is none.
+    pub price: Option<Price>,
 }
 
 /// Response of `GET /admin/v1/health`.
@@ -133,6 +154,8 @@ pub struct Gauges {
     pub is_api_certificate_faulty: bool,
     /// Wallet balance before the latest payout that the node checked.
     pub wallet_atomic: Option<Decimal>,
+    /// Time at which that balance was read.
+    pub wallet_at_ms: Option<u64>,
     /// Age of the latest block template.
     pub template_age_ms: Option<u64>,
     /// Time of the last fatal storage or consensus error.

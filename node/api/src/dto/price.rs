@@ -44,7 +44,7 @@ impl From<Price> for command::Price {
 }
 
 /// Response of `GET /admin/v1/price`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct PriceStatus {
     /// The price in use.
     pub current: Option<Price>,
@@ -57,10 +57,12 @@ pub struct PriceStatus {
 }
 
 /// Request body of `POST /admin/v1/price`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceRequest {
-    /// Author of the change.
+    /// Author of the change; the admin panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
     pub author: String,
     /// Reason for the change.
     pub reason: String,
@@ -69,7 +71,7 @@ pub struct PriceRequest {
 }
 
 /// An operator's change of the price.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum PriceChange {
     /// Set a manual price.

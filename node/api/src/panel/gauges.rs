@@ -46,6 +46,7 @@ impl Gauges {
             certificates: certificates.collect(),
             is_api_certificate_faulty: positive("api_certificate_faults").is_some(),
             wallet_atomic: whole("payout_wallet_atomic").map(Into::into),
+            wallet_at_ms: in_ms("payout_wallet_timestamp_seconds"),
             template_age_ms: in_ms("template_age_seconds"),
             stopped_at_ms: in_ms("raft_last_stop_timestamp_seconds"),
             is_ledger_unreadable: value_of(&families, "ledger_readable") == Some(0.0),

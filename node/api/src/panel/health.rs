@@ -116,6 +116,16 @@ pub fn findings(
     found.all
 }
 
+/// A chain of errors without the links that repeat a node's address, and without the system's error
+/// number. The node's status keeps the whole text.
+fn brief_cause(chain: &str, address: &str) -> String {
+    let mut links = Vec::from_iter(chain.split(": "));
+    let root = links.pop().unwrap_or_default();
+    links.retain(|link| !link.contains(address));
+    links.push(root.split(" (os error ").next().unwrap_or(root));
+    links.join(": ")
+}
+
 #[derive(Default)]
 struct Found {
     all: Vec<HealthFinding>,
@@ -180,7 +190,8 @@ impl Found {
 
     fn of_node(&mut self, node: &ClusterNode, now_ms: u64) {
         if !node.reachable {
-            let causes: String = node.errors.iter().flat_map(|it| [": ", it]).collect();
+            let causes = node.errors.iter().map(|it| brief_cause(it, &node.address));
+            let causes: String = causes.map(|cause| format!(": {cause}")).collect();
             let summary = format!("unreachable at {}{causes}", node.address);
             return self.add(Alert::NodeDown, summary);
         }

@@ -37,6 +37,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
     use Role::{Cashier, Owner, Support};
     vec![
         show(&paths::OPERATOR),
+        read(&paths::OVERVIEW),
         read(&paths::HEALTH),
         show(&paths::RUNBOOK),
         read(&paths::COINS),
@@ -44,6 +45,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
         read(&paths::CHANGES),
         read(&paths::SETTINGS),
         read(&paths::BRANDING),
+        read(&paths::PRICE),
         read(&paths::ACCOUNTS),
         read(&paths::POOL_FEES),
         read(&paths::INCOME),
@@ -90,6 +92,7 @@ pub(super) static RIGHTS: LazyLock<Vec<Right>> = LazyLock::new(|| {
         change(Cashier, &paths::ACKNOWLEDGE_BLOCK),
         change(Owner, &paths::CHANGE_SETTINGS),
         change(Owner, &paths::SET_BRANDING),
+        change(Owner, &paths::CHANGE_PRICE),
         change(Owner, &paths::MOVE_FUNDS),
         change(Owner, &paths::REVERSE_MOVE),
         change(Owner, &paths::WITHDRAW_FEES),

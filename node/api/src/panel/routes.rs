@@ -11,6 +11,7 @@ use axum::routing::get;
 use axum::{Extension, Json, Router, middleware};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::sales::WHOLE_CURRENCIES;
 use raftpool_ledger::users::has_second_factor;
 use raftpool_ledger::view::LedgerView;
 
@@ -36,6 +37,7 @@ const PAGES: &str = "/panel";
 pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
     admin::resources()
         .route(paths::OPERATOR.path(), get(operator))
+        .route(paths::OVERVIEW.path(), get(admin::overview::show))
         .route(paths::HEALTH.path(), get(health))
         .route(paths::RUNBOOK.path(), get(runbook))
         .merge(admin::invitations::router())
@@ -56,9 +58,12 @@ async fn operator(
     Extension(caller): Extension<Arc<Caller>>,
 ) -> Result<Json<Operator>, Problem> {
     let role = caller.record.role();
+    let has_price = admin.reader.read(None, |view| view.is_price_set_in_panel());
+    let has_price = has_price.await?.value;
     let allowed = RIGHTS
         .iter()
-        .filter(|right| right.is_change && right.role <= role);
+        .filter(|right| right.is_change && right.role <= role)
+        .filter(|right| has_price || right.path != paths::CHANGE_PRICE.path());
     let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
@@ -66,6 +71,7 @@ async fn operator(
         has_second_factor: has_second_factor(&caller.record),
         may_post: allowed.map(|right| right.path.clone()).collect(),
         setting_fields: settings::fields(&admin.coins.get(admin.coin_id)?.params),
+        whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
         now_ms: admin.now_ms(),
     }))

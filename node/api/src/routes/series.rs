@@ -32,14 +32,7 @@ takes! {
 pub(crate) async fn pool_series(State(app): State<App>, asked: Asked<Stretch>) -> Answer<Series> {
     let query = asked.by.query();
     app.reader
-        .read(asked.min_index, move |view| {
-            let spans = view.pool_series(query)?;
-            let first_share_ms = match spans.first() {
-                Some(oldest) => view.pool_first_share_ms(query.step, oldest)?,
-                None => None,
-            };
-            Ok(Series::new(query.step, spans).with_first_share(first_share_ms))
-        })
+        .read(asked.min_index, move |view| Series::of_pool(view, query))
         .await
 }
 

@@ -5,9 +5,11 @@ mod health;
 mod incentives;
 mod invitations;
 mod listener;
+mod overview;
 mod rights;
 pub mod scene;
 mod search;
+mod settings;
 
 use std::path::Path;
 

@@ -4,7 +4,7 @@ use raftpool_ledger::command::{GatewaySettings, Provider};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::values::Input::{Number, SomeOf, Text};
+use super::values::Input::{Money, Number, SomeOf, Text};
 use super::values::{Choice, SettingField, several};
 use crate::typed::trimmed;
 
@@ -88,20 +88,19 @@ impl From<Option<Box<GatewaySettings>>> for GatewaySection {
 /// The panel's inputs for the section. A dot in a key separates the section from its field.
 #[rustfmt::skip]
 pub(super) fn fields(group: &'static str) -> Vec<SettingField> {
-    const MINOR: &str = "In the currency’s smallest unit, such as cents.";
     const PROVIDERS: &[(&str, &str)] = &[("paypal", "PayPal"), ("stripe", "Stripe")];
     let rows = [
         ("gateway.providers", SomeOf(PROVIDERS), "Providers offered",
             "Buying coins may require a licence, and Stripe requires its written consent."),
         ("gateway.currency", Text, "Currency", "Must be the currency of the coin’s price."),
-        ("gateway.spread_bps", Number(2), "Spread (%)", ""),
-        ("gateway.fee_bps", Number(2), "Sale fee (%)", ""),
-        ("gateway.fee_minor", Number(0), "Fixed sale fee", MINOR),
-        ("gateway.min_minor", Number(0), "Minimum sale", MINOR),
-        ("gateway.first_max_minor", Number(0), "Maximum first sale", MINOR),
-        ("gateway.max_minor", Number(0), "Maximum sale", MINOR),
-        ("gateway.daily_limit_minor", Number(0), "Sales budget per day", MINOR),
-        ("gateway.approval_above_minor", Number(0), "Approve sales above", MINOR),
+        ("gateway.spread_bps", Number(2), "Exchange fee (%)", ""),
+        ("gateway.fee_bps", Number(2), "Payment fee (%)", ""),
+        ("gateway.fee_minor", Money, "Fixed payment fee", ""),
+        ("gateway.min_minor", Money, "Minimum payment", ""),
+        ("gateway.first_max_minor", Money, "Maximum first payment", ""),
+        ("gateway.max_minor", Money, "Maximum payment", ""),
+        ("gateway.daily_limit_minor", Money, "Daily budget", ""),
+        ("gateway.approval_above_minor", Money, "Approve payments above", ""),
     ];
     Vec::from(rows.map(|(key, input, label, hint)| {
         SettingField { group, key, input, label: label.to_owned(), hint }

@@ -131,7 +131,7 @@ settings! {
     "Payouts" {
         /// Payout threshold: the minimum balance for a payout, in atomic units.
         payout_threshold_atomic: u64 = default_threshold_atomic(&CoinParams::DEFAULT),
-            Amount, "Payout threshold";
+            Amount, "Minimum payout";
         /// Minimum time between payouts, in milliseconds.
         payout_interval_ms: u64 = 3_600_000, Number(3), "Payout interval (seconds)";
         /// Maximum number of recipients per transaction.

@@ -27,6 +27,8 @@ pub(super) enum Input {
     Number(u8),
     Amount,
     AmountOrNone,
+    /// An amount of the gateways' currency, stored in its smallest unit.
+    Money,
     Switch(&'static [(&'static str, &'static str)]),
     OneOf(&'static [(&'static str, &'static str)]),
     SomeOf(&'static [(&'static str, &'static str)]),

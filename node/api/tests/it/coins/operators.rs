@@ -118,8 +118,8 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
 async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<()> {
     let scene = with_open_payouts().await?;
     for (prefix, label, is_default) in [
-        ("", "Payout threshold (XEL)", true),
-        ("/coins/monero", "Payout threshold (XMR)", false),
+        ("", "Minimum payout (XEL)", true),
+        ("/coins/monero", "Minimum payout (XMR)", false),
     ] {
         let operator = scene.read(&format!("{prefix}/operator")).await?;
         let labels = column(&operator["setting_fields"], "label");

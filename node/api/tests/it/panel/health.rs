@@ -229,3 +229,18 @@ async fn health_shows_a_pause_with_its_runbook_and_the_errors_of_an_older_node()
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn an_unreachable_node_is_reported_with_its_address_and_cause_once() {
+    let mut status = cluster(Vitals::default()).await;
+    let node = &mut status.nodes[2];
+    (node.reachable, node.address) = (false, "10.0.0.3:5078".into());
+    node.errors = vec![
+        "node 3 at 10.0.0.3:5078 is unreachable: cannot connect to 10.0.0.3:5078: Connection \
+         refused (os error 111)"
+            .into(),
+    ];
+    let found = raftpool_api::panel::findings(&status, None, NOW_MS);
+    let expected = "unreachable at 10.0.0.3:5078: Connection refused";
+    assert_eq!(found[0].summary, expected);
+}

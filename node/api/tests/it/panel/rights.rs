@@ -58,6 +58,7 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
         ("owner", "/invitations/revoke", json!({"name": "carl"})),
         ("owner", "/settings", json!({"settings": settings})),
         ("owner", "/branding", json!({"name": "Acme Hash"})),
+        ("owner", "/price", json!({"change": "clear"})),
         ("owner", "/funds/move", json!({"from": "deposits", "to": "reserve", "amount_atomic": "5"})),
         ("owner", "/funds/reverse", json!({"index": deposit_index})),
         ("owner", "/fees/withdraw", json!({"address": BOB, "amount_atomic": "5", "number": 1})),
@@ -130,7 +131,7 @@ async fn every_role_reads_everything_and_nobody_else_anything() -> anyhow::Resul
     let document: Value = serde_json::from_str(&raftpool_api::panel::openapi_json())?;
     let paths = document["paths"].as_object().expect("paths").iter();
     let paths: Vec<_> = paths.filter(|(_, item)| item["get"].is_object()).collect();
-    assert_eq!(paths.len(), 29);
+    assert_eq!(paths.len(), 31);
     for (path, _) in paths {
         let path = path.replace("/admin/v1", "").replace("{address}", ALICE);
         let path = path

@@ -1,0 +1,42 @@
+//! The main figures of a coin, for the admin panel, whose listener does not serve the public API.
+
+use axum::extract::State;
+use raftpool_ledger::series::Step;
+use raftpool_ledger::view::SeriesQuery;
+
+use super::body::Answer;
+use super::changes::Admin;
+use crate::dto::panel::PoolOverview;
+use crate::dto::pool::Accounts;
+use crate::dto::series::Series;
+use crate::dto::worker::{OfflineAfter, last_day};
+use crate::parameters::Asked;
+use crate::reading::At;
+
+/// `GET /admin/v1/overview`
+pub(crate) async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PoolOverview>> {
+    let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
+    let active = admin
+        .census
+        .take(&admin.reader, offline)
+        .await?
+        .value
+        .active;
+    let now_ms = admin.now_ms();
+    let query = SeriesQuery {
+        step: Step::Hour,
+        ..last_day(now_ms)
+    };
+    admin
+        .reader
+        .read(asked.min_index, move |view| {
+            Ok(PoolOverview {
+                hashrate: view.totals()?.hashrate,
+                active,
+                series: Series::of_pool(view, query)?,
+                liabilities_atomic: Accounts::from(view.accounts()?).liabilities_atomic,
+                price: view.current_price(now_ms)?.map(Into::into),
+            })
+        })
+        .await
+}
