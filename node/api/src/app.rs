@@ -45,6 +45,8 @@ pub(crate) struct App {
     pub(crate) private: Reader,
     /// For tables to be downloaded, which read much and keep nobody but each other waiting.
     pub(crate) downloads: Reader,
+    /// For miners' earnings, which read many rows and must not delay the rest of a page.
+    pub(crate) earnings: Reader,
     /// For the branding of pages, which are not rate-limited and must not delay the API.
     pub(crate) pages: Reader,
     /// None when accounts are off.

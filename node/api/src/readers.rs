@@ -4,14 +4,18 @@
 
 mod blocks;
 mod books;
+mod earnings;
 mod incentives;
 mod miners;
 mod owners;
 mod pool;
 mod proofs;
+mod statement;
 mod status;
 mod workers;
 
 pub(crate) use blocks::Whose;
+pub(crate) use earnings::Credits;
 pub(crate) use incentives::Today;
 pub(crate) use proofs::payment_proof;
+pub(crate) use statement::statement_page;

@@ -61,6 +61,8 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(downloads::payouts_csv))
         .routes(routes!(miners::refusals))
         .routes(routes!(miners::miner_payouts))
+        .routes(routes!(miners::miner_sales))
+        .routes(routes!(miners::miner_earnings))
         .routes(routes!(books::statement))
         .routes(routes!(downloads::statement_csv))
         .routes(routes!(downloads::yearly_csv))

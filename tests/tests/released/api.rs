@@ -73,8 +73,10 @@ impl<'a> Document<'a> {
             for (field, value) in shape["properties"].as_object().into_iter().flatten() {
                 self.field(name, place, field, value, depth - 1);
             }
-            if shape["additionalProperties"].is_object() {
-                self.field(name, place, "*", &shape["additionalProperties"], depth - 1);
+            for others in ["additionalProperties", "unevaluatedProperties"] {
+                if shape[others].is_object() {
+                    self.field(name, place, "*", &shape[others], depth - 1);
+                }
             }
             if shape["items"].is_object() {
                 self.fields(name, &format!("{place}[]"), &shape["items"], depth - 1);

@@ -85,7 +85,11 @@ fn refer(value: &mut Value, named: &BTreeMap<String, String>) {
 fn rewrite(value: &mut Value, is_answer: bool) {
     match value {
         Value::Object(fields) => {
-            if is_answer && let Some(Value::Object(properties)) = fields.get("properties") {
+            let is_map = rewrite_map(fields);
+            if is_answer
+                && !is_map
+                && let Some(Value::Object(properties)) = fields.get("properties")
+            {
                 let names: Vec<_> = properties.keys().cloned().collect();
                 fields.insert("required".into(), names.into());
             }
@@ -97,6 +101,19 @@ fn rewrite(value: &mut Value, is_answer: bool) {
         Value::Array(items) => items.iter_mut().for_each(|item| rewrite(item, is_answer)),
         _ => {}
     }
+}
+
+/// Returns whether a schema is that of a map with known keys, which stay optional. Both keywords allow
+/// further keys, but for `additionalProperties` generators emit types that accept a misspelt one.
+fn rewrite_map(fields: &mut Map<String, Value>) -> bool {
+    let is_map = fields.contains_key("properties")
+        && fields
+            .get("additionalProperties")
+            .is_some_and(Value::is_object);
+    if is_map && let Some(values) = fields.remove("additionalProperties") {
+        fields.insert("unevaluatedProperties".into(), values);
+    }
+    is_map
 }
 
 /// The generator calls every number of 64 bits `int64`; those of the pool have no sign, and the largest

@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 use super::admin::Source;
 use super::journal::Reserve;
+use super::keys::AccountName;
 
 /// Response of `GET /admin/v1/accounts`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -23,6 +24,7 @@ pub struct AccountsAndReserve {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccountAmount {
     /// Name of the ledger account.
+    #[schema(value_type = AccountName)]
     pub account: String,
     /// Balance in atomic units, as a decimal string; negative for external sources of funds.
     pub amount_atomic: String,

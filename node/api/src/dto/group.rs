@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
+use super::keys::RejectCounts;
 use super::series::Series;
 use super::worker::{WorkerCounts, WorkerHealth};
 
@@ -59,6 +60,7 @@ pub struct GroupFigures {
     /// Total accepted work.
     pub work: Decimal,
     /// Total rejected shares, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<&'static str, u64>,
     /// Time of the last accepted share.
     pub last_share_at_ms: Option<u64>,

@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 
 use raftpool_ledger::command::{Account, Scheme};
+use raftpool_ledger::sales::Sale;
 use raftpool_ledger::schemes::is_paid_at_once;
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::export::named;
-use super::names::{EntryKindName, ReserveLevelName, SchemeName};
-use super::{Decimal, Page};
+use super::keys::{AccountAmounts, MinerAmounts};
+use super::names::{EntryKindName, ProviderName, ReserveLevelName, SchemeName};
+use super::{Decimal, Hash, Page};
 use crate::number::ratio;
 
 /// A balanced (double-entry) change to ledger accounts. Its author and reason are visible only to
@@ -34,7 +36,19 @@ pub struct Entry {
     /// The credited day, or the last day of the bonus period; null for other entry types.
     pub day: Option<u64>,
     /// Signed change of each ledger account, in atomic units. The changes sum to zero.
+    #[schema(value_type = AccountAmounts)]
     pub amounts: BTreeMap<String, String>,
+}
+
+/// A page of a miner's statement.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Statement {
+    /// The lines, newest first.
+    pub items: Vec<StatementLine>,
+    /// Pass this as `before` to get the next page; null on the last page.
+    pub next_before: Option<u64>,
+    /// The miner's current balance, which is the sum of `own_amounts.mature` over all pages.
+    pub balance_atomic: Decimal,
 }
 
 /// A miner's part of a journal entry.
@@ -44,7 +58,16 @@ pub struct StatementLine {
     #[serde(flatten)]
     pub entry: Entry,
     /// Signed changes of the miner's own ledger accounts, in atomic units.
+    #[schema(value_type = MinerAmounts)]
     pub own_amounts: BTreeMap<String, String>,
+    /// Height of the related block; null if there is none.
+    pub block_height: Option<u64>,
+    /// Hash of the related block; null if there is none.
+    pub block_hash: Option<Hash>,
+    /// ID of the related sale; null if there is none.
+    pub sale_id: Option<u64>,
+    /// The provider that pays for that sale; null if there is none.
+    pub provider: Option<ProviderName>,
     /// Number of shares that were credited immediately (PPS and FPPS).
     pub shares: u64,
     /// Score of those shares, in units of 2^-64 of the expected work of a block.
@@ -144,9 +167,17 @@ impl From<view::JournalEntry> for Entry {
     }
 }
 
-impl From<(view::JournalEntry, view::JournalLine)> for StatementLine {
-    fn from((entry, line): (view::JournalEntry, view::JournalLine)) -> Self {
+impl StatementLine {
+    pub(crate) fn new(
+        (entry, line): (view::JournalEntry, view::JournalLine),
+        block: Option<&view::Block>,
+        sale: Option<&Sale>,
+    ) -> Self {
         Self {
+            block_height: block.map(|block| block.height),
+            block_hash: block.map(|block| Hash(block.hash)),
+            sale_id: sale.map(|sale| sale.id),
+            provider: sale.map(|sale| sale.provider().into()),
             entry: entry.into(),
             own_amounts: named(&line.amounts),
             paid_per_block_atomic: paid_per_block_atomic(&line),

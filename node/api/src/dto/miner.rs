@@ -6,7 +6,8 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::RankingName;
+use super::keys::RejectCounts;
+use super::names::{ProviderName, RankingName};
 use super::rules::Preferences;
 use super::worker::{Hashrates, WorkerCounts};
 use super::{Decimal, rejects, texts};
@@ -74,6 +75,32 @@ pub struct MinerDetail {
     /// on the difficulty, next reward and average fees of `/api/v1/network`. A node that lacks these
     /// uses the pool's latest block, and returns null if there is none.
     pub estimated_day_atomic: Option<Decimal>,
+    /// The provider through which the miner is paid now; null while it is paid on chain.
+    pub payout_provider: Option<ProviderName>,
+    /// The balance from which the provider's next payment is due, at the current price; null without
+    /// a provider or a price.
+    pub sale_minimum_atomic: Option<Decimal>,
+}
+
+/// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts
+/// when the block is settled.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct MinerEarnings {
+    /// Earnings in the last 24 hours; null if they have too many journal entries.
+    pub last_day_atomic: Option<Decimal>,
+    /// The last 14 UTC days, beginning with today.
+    pub items: Vec<DayEarnings>,
+    /// Whether the oldest days are omitted, because a request reads at most 20,000 journal entries.
+    pub is_shortened: bool,
+}
+
+/// A miner's earnings on one UTC day.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DayEarnings {
+    /// Start time of the day.
+    pub start_ms: u64,
+    /// Amount credited on that day.
+    pub earned_atomic: Decimal,
 }
 
 /// Response of `/api/v1/miners/top`.
@@ -106,6 +133,7 @@ pub struct WorkerSums {
     /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
     pub hashrate: u64,
     /// Total rejected shares, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<String, u64>,
 }
 

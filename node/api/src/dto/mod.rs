@@ -29,6 +29,7 @@ pub mod incentive;
 pub mod incident;
 pub mod invitation;
 pub mod journal;
+mod keys;
 pub mod lateness;
 pub mod miner;
 pub mod miner_admin;

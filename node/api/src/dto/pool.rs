@@ -8,6 +8,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::keys::RejectCounts;
 use super::names::{FeePayer, SchemeName};
 use super::payout::PayoutSummary;
 use super::price::Price;
@@ -116,6 +117,7 @@ pub struct Totals {
     /// Accepted work.
     pub work: Decimal,
     /// Rejected shares, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<String, u64>,
     /// Number of blocks recorded.
     pub blocks: u64,

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::keys::RejectCounts;
+
 /// Most workers of an answer. Anybody may use anybody's address, so the number has no bound.
 const WORKERS_MAX: usize = 100;
 
@@ -31,6 +33,7 @@ pub struct RefusedWorker {
     /// Time of the last rejection.
     pub last_at_ms: u64,
     /// Rejected shares by reason, counted until the worker's first accepted share.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<&'static str, u64>,
     /// Rejected logins, by reason.
     pub logins: BTreeMap<&'static str, u64>,

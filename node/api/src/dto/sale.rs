@@ -78,6 +78,33 @@ pub struct SaleQuote {
     pub net: String,
 }
 
+/// The public part of a sale, without its destination and its fiat amounts.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct MinerSale {
+    /// Sale ID. Used as the pagination cursor.
+    pub id: u64,
+    /// The provider that makes the payment.
+    pub provider: ProviderName,
+    /// Status of the sale.
+    pub status: SaleStateName,
+    /// Amount of the coin.
+    pub amount_atomic: Decimal,
+    /// Time at which the coins were taken from the balance.
+    pub reserved_at_ms: u64,
+}
+
+impl From<Sale> for MinerSale {
+    fn from(sale: Sale) -> Self {
+        Self {
+            id: sale.id,
+            provider: sale.provider().into(),
+            status: sale.state().into(),
+            amount_atomic: sale.amount_atomic.into(),
+            reserved_at_ms: sale.reserved_at_ms,
+        }
+    }
+}
+
 /// A sale of a miner's balance to the pool. Fiat amounts are decimal strings in `currency`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SaleReceipt {

@@ -7,6 +7,7 @@ use raftpool_ledger::view;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::keys::RejectCounts;
 use super::names::StepName;
 use super::{Decimal, rejects};
 
@@ -35,6 +36,7 @@ pub struct Span {
     /// Accepted work. Divide it by the interval length to get the hashrate.
     pub work: Decimal,
     /// Rejected shares, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<&'static str, u64>,
 }
 

@@ -8,6 +8,7 @@ use raftpool_ledger::worker_state::Presence;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::keys::RejectCounts;
 use super::names::{ProtocolName, WorkerStateName};
 use super::{Decimal, rejects};
 use crate::number::time_ms;
@@ -29,6 +30,9 @@ pub struct Hashrates {
     /// Accepted shares in the last hour. An estimate from `n` shares has a relative error of about
     /// `1 / sqrt(n)`.
     pub shares_of_hour: u64,
+    /// If mining began within the last day, the start of the ten-minute interval in which it began;
+    /// otherwise null. Averages over a longer time than that understate the hashrate.
+    pub started_ms: Option<u64>,
 }
 
 /// A worker of a miner.
@@ -43,6 +47,7 @@ pub struct Worker {
     /// Total accepted work.
     pub work: Decimal,
     /// Total rejected shares, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<&'static str, u64>,
     /// Time of the last accepted share.
     pub last_share_at_ms: Option<u64>,
@@ -62,8 +67,19 @@ pub struct WorkerHealth {
     pub state: WorkerStateName,
     /// Human-readable description of the state.
     pub state_detail: String,
+    /// The ban that applies to the worker; null if it is not banned.
+    pub ban: Option<WorkerBan>,
     /// Hashrate over several periods.
     pub hashrates: Hashrates,
+}
+
+/// A ban of a worker or of its address.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct WorkerBan {
+    /// Reason for the ban.
+    pub reason: String,
+    /// Time at which the ban expires.
+    pub until_ms: u64,
 }
 
 /// Response of `/api/v1/miners/{address}/workers/{worker}`.
@@ -97,6 +113,7 @@ pub struct Session {
     /// Accepted shares in this session.
     pub accepted: u64,
     /// Rejected shares in this session, by reason.
+    #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<&'static str, u64>,
 }
 
@@ -113,11 +130,18 @@ pub struct WorkerCounts {
 }
 
 impl Hashrates {
-    /// From the work of the last ten minutes, and spans of ten minutes, the oldest first.
-    pub(crate) fn new(ten_minutes: u64, spans: &[view::Span], now_ms: u64) -> Self {
+    /// From the current hashrate, the work of all time, and spans of ten minutes, the oldest first.
+    pub(crate) fn new(ten_minutes: u64, work: u128, spans: &[view::Span], now_ms: u64) -> Self {
         let (hour, shares_of_hour) = rate_since(spans, now_ms, HOUR_MS);
         let (day, _) = rate_since(spans, now_ms, DAY_MS);
+        let recent_work = spans
+            .iter()
+            .fold(0, |sum, span| span.work.saturating_add(sum));
+        let first = spans.iter().find(|span| span.work > 0);
         Self {
+            started_ms: first
+                .filter(|_| recent_work == work)
+                .map(|span| span.start_ms),
             ten_minutes,
             hour,
             day,

@@ -52,7 +52,7 @@ impl MinerDetail {
         let workers = WorkerSums::of(&workers, states);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
-        let hashrates = Hashrates::new(workers.hashrate, &spans, time_ms);
+        let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);
         // The average of an hour understates a miner who started within it.
         let has_hour = |span: &view::Span| span.start_ms + Step::Hour.length_ms() <= time_ms;
         let hashrate = match spans.first().is_some_and(has_hour) {
@@ -68,7 +68,19 @@ impl MinerDetail {
         let estimate = |(amount, difficulty): (u64, u128)| {
             estimated_day_atomic(hashrate, amount, difficulty, fee).into()
         };
+        let payout_provider = match view.is_paid_in_fiat(address)? {
+            true => view.destination(address)?.map(|(_, it)| it.provider()),
+            false => None,
+        };
+        let sale_minimum = match payout_provider {
+            Some(_) => view.sale_minimum_atomic(time_ms)?,
+            None => None,
+        };
+        // The pool's threshold does not apply to sales.
+        let own_threshold = u128::from(terms.own_threshold_atomic);
         Ok(Some(Self {
+            payout_provider: payout_provider.map(Into::into),
+            sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),

@@ -2,13 +2,14 @@
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Settings;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::view::{LedgerView, SeriesQuery};
 
 use crate::dto::Hash;
 use crate::dto::effort::{Effort, RecentEffort};
 use crate::dto::network::{NetworkFees, NetworkSample};
 use crate::dto::payout::PayoutSummary;
 use crate::dto::pool::{PayoutQueue, PayoutState, Pool, PoolSettings, Window};
+use crate::dto::series::Series;
 use crate::dto::worker::{Hashrates, last_day};
 use crate::number::{blocks_of_work, ratio, time_ms};
 use crate::privacy::redact;
@@ -36,6 +37,7 @@ impl Pool {
             hashrate: totals.hashrate,
             hashrates: Hashrates::new(
                 totals.hashrate,
+                totals.work,
                 &view.pool_series(last_day(time_ms))?,
                 time_ms,
             ),
@@ -53,6 +55,17 @@ impl Pool {
             totals: totals.into(),
             settings: settings.map(PoolSettings::from),
         })
+    }
+}
+
+impl Series {
+    pub(crate) fn of_pool(view: &LedgerView<'_>, query: SeriesQuery) -> Result<Self, StateError> {
+        let spans = view.pool_series(query)?;
+        let first_share_ms = match spans.first() {
+            Some(oldest) => view.pool_first_share_ms(query.step, oldest)?,
+            None => None,
+        };
+        Ok(Self::new(query.step, spans).with_first_share(first_share_ms))
     }
 }
 

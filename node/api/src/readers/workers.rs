@@ -6,7 +6,7 @@ use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::worker_state::{Presence, low_hashrate};
 
 use crate::dto::names::WorkerState;
-use crate::dto::worker::{Hashrates, OfflineAfter, WorkerHealth, last_day};
+use crate::dto::worker::{Hashrates, OfflineAfter, WorkerBan, WorkerHealth, last_day};
 
 impl WorkerHealth {
     /// Reads what is beside the worker's own record.
@@ -23,13 +23,21 @@ impl WorkerHealth {
             .unwrap_or_default();
         let now_ms = time_ms.max(now_ms);
         let presence = view.presence(address, &worker, now_ms, offline)?;
+        let ban = match &presence {
+            Presence::Banned(ban) => Some(WorkerBan {
+                reason: ban.reason.clone(),
+                until_ms: ban.until_ms,
+            }),
+            _ => None,
+        };
         let (state, state_detail) = describe(&worker, presence, &spans, now_ms);
         Ok(Self {
-            hashrates: Hashrates::new(worker.hashrate, &spans, time_ms),
+            hashrates: Hashrates::new(worker.hashrate, worker.work, &spans, time_ms),
             label: view.worker_label(address, &worker.name)?,
             worker: worker.into(),
             state: state.into(),
             state_detail,
+            ban,
         })
     }
 }
@@ -96,9 +104,16 @@ mod tests {
 
     #[test]
     fn hashrates_count_only_the_time_they_are_about() {
-        let hashrates = Hashrates::new(7, &spans(12, 600_000), NOW_MS);
+        let hashrates = Hashrates::new(7, 12 * 600_000, &spans(12, 600_000), NOW_MS);
         assert_eq!((hashrates.ten_minutes, hashrates.hour), (7, 1_000));
         assert_eq!(hashrates.shares_of_hour, 60);
         assert_eq!(hashrates.day, 12 * 600_000 / 86_400);
+    }
+
+    #[test]
+    fn only_a_worker_without_older_work_has_a_start_time() {
+        let started_ms = |work| Hashrates::new(7, work, &spans(2, 5), NOW_MS).started_ms;
+        assert_eq!(started_ms(10), Some(NOW_MS - 2 * STEP_MS));
+        assert_eq!(started_ms(11), None);
     }
 }

@@ -10,9 +10,9 @@ use utoipa::openapi::Object;
 
 use super::asking::{Answer, unknown_block};
 use crate::app::App;
+use crate::dto::Page;
 use crate::dto::block::amount_of;
-use crate::dto::journal::{BlockProof, Entry, ProofPart, Reserve, StatementLine, Weights};
-use crate::dto::{Page, PageBack};
+use crate::dto::journal::{BlockProof, Entry, ProofPart, Reserve, Statement, Weights};
 use crate::parameters::places::{Named, OfBlock, OfMiner};
 use crate::parameters::shared::{BackInTime, Parts};
 use crate::parameters::{Asked, Cursor, Kind, Rows, TEXT_LENGTH_MAX, takes, text_like};
@@ -179,6 +179,9 @@ impl Kind for Place {
 }
 
 /// List a miner's journal entries (its statement), newest first.
+///
+/// A page never ends between entries with the same log index, so it may be shorter than `limit`. It
+/// is longer only if a single log index has more entries than that.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/statement",
@@ -187,20 +190,18 @@ impl Kind for Place {
     responses((
         status = 200,
         description = "Data as of the returned log index",
-        body = At<PageBack<StatementLine>>
+        body = At<Statement>
     ))
 )]
 pub(crate) async fn statement(
     State(app): State<App>,
     Named(address): Named<OfMiner>,
     asked: Asked<BackInTime>,
-) -> Answer<PageBack<StatementLine>> {
+) -> Answer<Statement> {
     let BackInTime { before, limit } = asked.by;
     app.reader
         .about_miner(asked.min_index, address, move |view, address| {
-            let lines = view.statement(address, before, limit + 1)?;
-            let index = |(entry, _): &(JournalEntry, _)| entry.index;
-            Ok(PageBack::new(lines, limit, index, StatementLine::from))
+            Statement::read(view, address, before, limit)
         })
         .await
 }

@@ -22,6 +22,7 @@ use crate::export::{ExportCoin, miners_accounts};
 use crate::parameters::places::{Named, OfMiner};
 use crate::parameters::{Asked, Year, takes};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
+use crate::readers::statement_page;
 use crate::reading::At;
 use crate::spreadsheet::TableWriter;
 
@@ -154,7 +155,7 @@ pub(crate) async fn statement_csv(
     let found = app
         .downloads
         .about_miner(asked.min_index, address, move |view, address| {
-            let lines = view.statement(address, before, ROWS_MAX)?;
+            let lines = statement_page(view, address, before, ROWS_MAX)?.items;
             Ok(lines.into_iter().map(row).collect::<Vec<_>>())
         });
     let At { index, value, .. } = found.await?;

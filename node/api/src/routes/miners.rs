@@ -8,11 +8,12 @@ use raftpool_ledger::view::{self, LedgerView};
 
 use super::asking::{Answer, unknown_miner, unknown_worker};
 use crate::app::App;
-use crate::dto::miner::{Miner, MinerDetail, TopMiners};
+use crate::dto::miner::{Miner, MinerDetail, MinerEarnings, TopMiners};
 use crate::dto::names::Ranking;
 use crate::dto::payout::MinerPayout;
 use crate::dto::refusal::Refusals;
 use crate::dto::reward::Reward;
+use crate::dto::sale::MinerSale;
 use crate::dto::worker::{WorkerDetail, WorkerHealth};
 use crate::dto::{Page, PageBack};
 use crate::json::Plain;
@@ -327,6 +328,59 @@ pub(crate) async fn miner_payouts(
             let payouts = payouts.collect::<Result<Vec<_>, _>>()?;
             let item = |payout| MinerPayout::new(&payout, address);
             Ok(PageBack::new(payouts, limit, |payout| payout.id, item))
+        })
+        .await
+}
+
+/// List a miner's sales to the pool, newest first.
+///
+/// These are its payments through PayPal or Stripe. Only its account can read their receipts.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/sales",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<MinerSale>>
+    ))
+)]
+pub(crate) async fn miner_sales(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked<BackInTime>,
+) -> Answer<PageBack<MinerSale>> {
+    let BackInTime { before, limit } = asked.by;
+    app.reader
+        .about_miner(asked.min_index, address, move |view, address| {
+            let sales = view.miner_sales(address, before, limit + 1)?;
+            Ok(PageBack::new(sales, limit, |sale| sale.id, MinerSale::from))
+        })
+        .await
+}
+
+/// Get a miner's earnings in the last 24 hours and on each of the last 14 days.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/earnings",
+    tag = "miners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<MinerEarnings>
+    ))
+)]
+pub(crate) async fn miner_earnings(
+    State(app): State<App>,
+    Named(address): Named<OfMiner>,
+    asked: Asked,
+) -> Answer<MinerEarnings> {
+    let now_ms = app.clock.now_ms();
+    app.earnings
+        .about_miner(asked.min_index, address, move |view, address| {
+            MinerEarnings::read(view, address, now_ms)
         })
         .await
 }

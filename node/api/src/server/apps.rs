@@ -28,6 +28,8 @@ use crate::summary::PoolKept;
 const PRIVATE_READS_MAX: usize = 8;
 /// Most reads at the same time for accounts, which may be of many workers.
 const ACCOUNT_READS_MAX: usize = 8;
+/// Most concurrent reads of miners' earnings.
+const EARNINGS_READS_MAX: usize = 4;
 /// Most concurrent reads of the branding for pages.
 const PAGE_READS_MAX: usize = 4;
 
@@ -40,6 +42,7 @@ pub(super) struct Shared<'a> {
     reader: Reader,
     private: Reader,
     downloads: Reader,
+    earnings: Reader,
     pages: Reader,
     desk: Option<Desk>,
     scraped: Scraped,
@@ -83,6 +86,7 @@ impl<'a> Shared<'a> {
             coins: Coins::new(&reader, parts.coins.iter().map(|coin| coin.id)),
             private: reader.lane(PRIVATE_READS_MAX),
             downloads: reader.lane(config.downloads_max),
+            earnings: reader.lane(EARNINGS_READS_MAX),
             pages: reader.lane(PAGE_READS_MAX),
             desk,
             scraped: Scraped::new(reader.clone(), registries.collect()),
@@ -122,6 +126,7 @@ impl<'a> Shared<'a> {
             issuer: Arc::clone(&coin.issuer),
             private: self.private.over(&cluster),
             downloads: self.downloads.over(&cluster),
+            earnings: self.earnings.over(&cluster),
             pages: self.pages.clone(),
             desk: desk.map(|desk| desk.for_coin(&cluster, &coin.issuer)),
             scraped: self.scraped.clone(),

@@ -133,8 +133,9 @@ impl Contract {
                 }
                 let names: BTreeSet<_> = fields.keys().collect();
                 let documented: BTreeSet<_> = known.keys().collect();
+                let is_map = schema["unevaluatedProperties"].is_object();
                 ensure!(
-                    names == documented,
+                    names == documented || is_map && names.is_subset(&documented),
                     "{place}: has {names:?}, documented {documented:?}"
                 );
                 for (name, value) in fields {

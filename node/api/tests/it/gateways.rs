@@ -2,6 +2,7 @@
 
 mod accounts;
 mod destinations;
+mod miners;
 mod operators;
 
 use std::sync::Arc;
@@ -137,19 +138,25 @@ async fn sign(who: &Browser, miner: &str) -> Result<()> {
 /// An owner whose coins are in a reserved PayPal sale.
 pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> Result<Browser> {
     let browser = owner(pool, name, miner).await?;
+    choose_paypal(pool, &browser, miner).await?;
+    reserve(pool, miner, sale_id)?;
+    Ok(browser)
+}
+
+/// Has an address that the account owns paid through PayPal at once.
+pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> Result<()> {
     browser
         .put(&method_of(miner), paypal())
         .await?
         .expect(204)?;
-    sign(&browser, &format!("/api/v1/miners/{miner}")).await?;
+    sign(browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
     pool.propose(Body::ConfirmDestination(ConfirmDestination {
         miner: miner.into(),
         destination_id: found.context("no destination")?.1.id,
         reason: "test".into(),
     }))?;
-    reserve(pool, miner, sale_id)?;
-    Ok(browser)
+    Ok(())
 }
 
 fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {

@@ -1,0 +1,102 @@
+//! A miner's earnings by day, and the pages of its statement.
+
+use anyhow::{Context, Result};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, MoveFunds};
+use raftpool_ledger::testing::finalize_version;
+use serde_json::{Value, json};
+
+use crate::support::{ALICE, NOW_MS, TestPool};
+
+const HOUR_MS: u64 = 3_600_000;
+const DAY_MS: u64 = 24 * HOUR_MS;
+
+/// Alice is the only miner, and keeps 99% of each block.
+async fn alone() -> Result<TestPool> {
+    let pool = TestPool::empty().await?;
+    pool.set_up()?;
+    pool.propose(finalize_version(1))?;
+    pool.credit(ALICE, "garage", 100)?;
+    Ok(pool)
+}
+
+fn earn(pool: &TestPool, number: u8, reward_atomic: u64) -> Result<()> {
+    pool.record_block(number)?;
+    pool.settle_block(number, reward_atomic)
+}
+
+fn move_funds(pool: &TestPool, from: Account, to: Account, amount_atomic: u64) -> Result<()> {
+    let body = Body::MoveFunds(MoveFunds {
+        from: from.into(),
+        to: to.into(),
+        miner: ALICE.into(),
+        amount_atomic,
+        reason: "test".into(),
+        allows_debt: from == Account::Mature,
+    });
+    pool.propose(body).map(drop)
+}
+
+#[tokio::test]
+async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -> Result<()> {
+    let pool = alone().await?;
+    // At 08:00 and 12:00, and at 09:00 on the next day.
+    earn(&pool, 1, 100)?;
+    pool.clock.advance(4 * HOUR_MS);
+    earn(&pool, 2, 10_000)?;
+    pool.clock.advance(21 * HOUR_MS);
+    earn(&pool, 3, 1_000_000)?;
+    move_funds(&pool, Account::Deposits, Account::Mature, 7)?;
+
+    let path = format!("/api/v1/miners/{ALICE}/earnings");
+    let earnings = pool.json(&path).await?;
+    let day = |start_ms: u64, earned: &str| json!({"start_ms": start_ms, "earned_atomic": earned});
+    let first_ms = NOW_MS - NOW_MS % DAY_MS;
+    let days = earnings["items"].as_array().context("no days")?;
+    let expected = [
+        day(first_ms + DAY_MS, "990000"),
+        day(first_ms, "9999"),
+        day(first_ms - DAY_MS, "0"),
+    ];
+    assert_eq!((&days[..3], days.len()), (&expected[..], 14));
+    assert_eq!(earnings["last_day_atomic"], "999900");
+    assert_eq!(earnings["is_shortened"], false);
+
+    pool.clock.advance(2 * DAY_MS);
+    assert_eq!(pool.json(&path).await?["last_day_atomic"], "0");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()> {
+    let pool = alone().await?;
+    earn(&pool, 1, 100_000)?;
+    pool.pay(1, &[(ALICE, 90_000)])?;
+    pool.confirm(1)?;
+    // The next block both credits Alice and repays her debt.
+    move_funds(&pool, Account::Mature, Account::FeesPplns, 9_510)?;
+    earn(&pool, 2, 2_000)?;
+    let path = format!("/api/v1/miners/{ALICE}/statement");
+    let whole = pool.json(&path).await?;
+    let all = whole["items"].as_array().context("no lines")?;
+    assert_eq!(all[0]["index"], all[1]["index"], "{whole}");
+    assert_eq!(whole["balance_atomic"], "1470");
+    let change = |line: &Value| line["own_amounts"]["mature"].as_str()?.parse::<i64>().ok();
+    assert_eq!(all.iter().filter_map(change).sum::<i64>(), 1_470);
+    let first = all.last().context("no lines")?;
+    assert_eq!(first["block_height"], 101);
+    assert_eq!(first["block_hash"], "01".repeat(32));
+
+    for limit in 1..=all.len() {
+        let (mut lines, mut cursor) = (Vec::new(), Some(String::new()));
+        while let Some(before) = cursor {
+            let page = pool.json(&format!("{path}?limit={limit}{before}")).await?;
+            lines.extend_from_slice(page["items"].as_array().context("no lines")?);
+            cursor = page["next_before"]
+                .as_u64()
+                .map(|it| format!("&before={it}"));
+        }
+        assert_eq!(&lines, all, "pages of {limit}");
+    }
+    Ok(())
+}

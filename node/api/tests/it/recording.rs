@@ -1,0 +1,174 @@
+//! Records the responses from which the dashboard's component tests build their data.
+//!
+//! The recorded miner has two online workers, one that is offline and one that is banned. It was paid on
+//! chain and then through PayPal, and its latest PayPal payment awaits approval.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_ledger::Clock;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    BanWorker, BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
+};
+use raftpool_ledger::testing::{
+    attempt_sale, log_in, note_sale, record_block, reserve_sale, sample_gateway, sample_price,
+    sample_share,
+};
+use raftpool_ledger::view::LedgerView;
+use reqwest::Method;
+use serde_json::{Map, Value, json};
+
+use crate::contract::check_answer;
+use crate::gateways::choose_paypal;
+use crate::panel::scene::{OWNER_ID, Scene, answer};
+use crate::support::TestPool;
+
+/// The dashboard checks the checksums of addresses.
+const MINER: &str = "xet:rppya85kklkyl8ttzu3d0y5zgluprg3ssn95u0sattypy6aqgyyqqvdcwjc";
+const OTHER_MINER: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const WORKERS: [&str; 4] = ["rig-1", "rig-2", BANNED_WORKER, "shed"];
+const BANNED_WORKER: &str = "laptop";
+/// The number of the last settled block, which is also every byte of its hash.
+const BLOCK: u8 = 10;
+const REWARD_ATOMIC: u64 = 43_867_692;
+const MINUTE_MS: u64 = 60_000;
+
+#[rustfmt::skip]
+const PUBLIC: [&str; 15] = [
+    "pool", "coins", "branding", "payouts", "blocks", "blocks/{hash}", "blocks/{hash}/proof",
+    "miners/{address}", "miners/{address}/workers", "miners/{address}/workers/{worker}",
+    "miners/{address}/earnings", "miners/{address}/statement", "miners/{address}/rewards",
+    "miners/{address}/payouts", "miners/{address}/sales",
+];
+#[rustfmt::skip]
+const PANEL: [&str; 11] = [
+    "operator", "overview", "settings", "price", "accounts", "fees", "income", "payouts", "sales",
+    "gateways", "branding",
+];
+
+#[tokio::test]
+async fn the_committed_document_of_responses_is_what_a_node_returns() -> Result<()> {
+    let scene = Scene::begin().await?;
+    fill(&scene).await?;
+    let present = format!("{:#}\n", record(&scene).await?);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/responses.json");
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        std::fs::write(&path, &present)?;
+    }
+    ensure!(
+        std::fs::read_to_string(&path)? == present,
+        "dashboard/responses.json is out of date: run `make openapi` and commit it"
+    );
+    Ok(())
+}
+
+async fn record(scene: &Scene) -> Result<Value> {
+    let hash = hex::encode([BLOCK; 32]);
+    let mut responses = Map::new();
+    for template in PUBLIC.map(|rest| format!("/api/v1/{rest}")) {
+        let path = template
+            .replace("{address}", MINER)
+            .replace("{hash}", &hash);
+        let path = path.replace("{worker}", BANNED_WORKER);
+        let body = scene.pool.json(&path).await?;
+        check_answer("get", &path, 200, &body)?;
+        responses.insert(template, body);
+    }
+    scene
+        .pool
+        .propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
+    for rest in PANEL {
+        let (code, body) = answer(scene.by("now", Method::GET, &format!("/{rest}"))).await?;
+        ensure!(code == "ok", "{rest}: {body}");
+        responses.insert(format!("/admin/v1/{rest}"), body);
+    }
+    // It would differ after any change to the ledger's records.
+    responses["/api/v1/pool"]["digest"] = "0".repeat(64).into();
+    let parameters = json!({"address": MINER, "worker": BANNED_WORKER, "hash": hash});
+    Ok(json!({"parameters": parameters, "responses": responses}))
+}
+
+async fn fill(scene: &Scene) -> Result<()> {
+    let pool = &scene.pool;
+    pool.confirm(2)?;
+    pool.settle_block(4, 1_000_000)?;
+    pool.settle_block(5, 1_000_000)?;
+    pool.propose(scene.setting(|settings| {
+        settings.gateway = Some(Box::new(GatewaySettings {
+            approval_above_minor: 2_000,
+            ..sample_gateway()
+        }));
+    })?)?;
+    pool.propose(sample_price("USD", 100_000_000_000, pool.clock.now_ms()))?;
+    for (block, payout_id) in [(6, 3), (7, 4)] {
+        mine_block(pool, block, &WORKERS)?;
+        pool.settle_block(block, REWARD_ATOMIC)?;
+        pay_balances(pool, payout_id)?;
+        pool.clock.advance(12 * 60 * MINUTE_MS);
+    }
+
+    let browser = pool.register("seller").await?;
+    browser.own("seller", MINER).await?;
+    choose_paypal(pool, &browser, MINER).await?;
+    mine_block(pool, 8, &WORKERS)?;
+    pool.settle_block(8, REWARD_ATOMIC)?;
+    for step in [
+        reserve_sale(1, MINER),
+        attempt_sale(1, 1),
+        note_sale(1, SaleResult::Paid),
+    ] {
+        pool.propose(step)?;
+    }
+    mine_block(pool, 9, &WORKERS)?;
+    pool.settle_block(9, REWARD_ATOMIC)?;
+    pool.propose(reserve_sale(2, MINER))?;
+
+    mine_block(pool, BLOCK, &WORKERS[..3])?;
+    pool.settle_block(BLOCK, REWARD_ATOMIC)?;
+    mine_block(pool, BLOCK + 1, &WORKERS[..3])?;
+    pool.propose(Body::BanWorker(BanWorker {
+        miner: MINER.into(),
+        worker: BANNED_WORKER.into(),
+        reason: "Suspected botnet".into(),
+        until_ms: pool.clock.now_ms() + 3 * 24 * 60 * MINUTE_MS,
+    }))?;
+    Ok(())
+}
+
+/// Half an hour in which each worker submits a share a minute, and the first one then finds a block.
+fn mine_block(pool: &TestPool, number: u8, workers: &[&str]) -> Result<()> {
+    let share = |miner, worker: &str| Share {
+        worker: worker.into(),
+        received_at_ms: pool.clock.now_ms(),
+        expected_reward_atomic: REWARD_ATOMIC,
+        ..sample_share(miner, 600_000, 100_000_000)
+    };
+    for _ in 0..30 {
+        pool.clock.advance(MINUTE_MS);
+        let own = workers.iter().map(|worker| share(MINER, worker));
+        pool.propose(Body::CreditShares(CreditShares {
+            batch: Some(BatchId {
+                node_id: 2,
+                epoch: 1,
+                sequence: LedgerView::new(&pool.cluster.state()).index()?,
+            }),
+            shares: own.chain([share(OTHER_MINER, "attic")]).collect(),
+            workers: Vec::new(),
+        }))?;
+    }
+    let height = 1_000 * u64::from(number);
+    pool.propose(record_block([number; 32], height, share(MINER, WORKERS[0])))?;
+    Ok(())
+}
+
+fn pay_balances(pool: &TestPool, payout_id: u64) -> Result<()> {
+    let state = pool.cluster.state();
+    let mut debits = Vec::new();
+    for address in [MINER, OTHER_MINER] {
+        let miner = LedgerView::new(&state).miner(address)?;
+        debits.push((address, miner.context("no miner")?.balance_atomic));
+    }
+    pool.pay(payout_id, &debits)?;
+    pool.confirm(payout_id)
+}
