@@ -1,12 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  formatBasisPoints,
-  formatHashrate,
-  formatPercent,
-  formatScaled,
-  relativeError,
-  scale,
-} from "./number";
+import { formatBasisPoints, formatHashrate, formatPercent, formatScaled, scale } from "./number";
 
 test("rates have three significant digits and the right prefix", () => {
   const rate = (value: number | string) => formatHashrate(value, "en").replace("\u00a0", " ");
@@ -39,9 +32,4 @@ test("small ratios keep a digit that says something", () => {
 test("fees are shown as they were set", () => {
   expect(formatBasisPoints(75, "en")).toBe("0.75%");
   expect(formatBasisPoints(100, "en")).toBe("1%");
-});
-
-test("the error of a rate falls with the root of the shares", () => {
-  expect(relativeError(100)).toBeCloseTo(0.1);
-  expect(relativeError(0)).toBeNull();
 });

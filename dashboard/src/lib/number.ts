@@ -91,11 +91,3 @@ export function formatBasisPoints(bps: number, locale = LOCALE): string {
   const format = new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 2 });
   return format.format(bps / 10_000);
 }
-
-/**
- * Standard error of a hashrate that is estimated from `shares` shares, as a ratio: their number
- * in a span is Poisson, so its deviation is the square root. Null without any.
- */
-export function relativeError(shares: number): number | null {
-  return shares > 0 ? 1 / Math.sqrt(shares) : null;
-}

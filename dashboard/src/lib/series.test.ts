@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rateOnce, rates } from "./series";
+import { rates } from "./series";
 
 const STEP = 600_000;
 const span = (index: number, work: string) => ({
@@ -25,15 +25,6 @@ test("a span that has only begun is left out, unless it is all there is", () => 
   expect(rates([span(0, "600000"), span(1, "1")], STEP, 1.1 * STEP).rates).toEqual([1_000]);
   expect(rates([span(0, "60000")], STEP, 0.1 * STEP).rates).toEqual([1_000]);
   expect(rates([], STEP, STEP).times).toEqual([]);
-});
-
-test("a rate of a time that has not passed yet is not shown", () => {
-  const series = (index: number) => ({ items: [span(index, "1")], step_ms: STEP });
-  const now = 10 * STEP;
-  expect(rateOnce(5, series(0), 6 * STEP, now)).toEqual({ value: "5", unit: "H/s" });
-  expect(rateOnce(5, series(8), 6 * STEP, now)?.unit).toBe("warming up");
-  expect(rateOnce(5, { items: [], step_ms: STEP }, STEP, now)?.unit).toBe("warming up");
-  expect(rateOnce(5, undefined, STEP, now)).toBeUndefined();
 });
 
 test("the first span counts from the first share, over a minute at least", () => {

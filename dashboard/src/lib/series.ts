@@ -1,7 +1,6 @@
 // Spans of work as points of a chart.
 
-import { charts } from "./messages";
-import { hashrate, type Scaled, toNumber } from "./number";
+import { toNumber } from "./number";
 
 export type Span = {
   start_ms: number;
@@ -95,25 +94,4 @@ function merged(earlier: Interval, later: Interval): Interval {
     shares: earlier.shares + later.shares,
     rejects: earlier.rejects + later.rejects,
   };
-}
-
-/**
- * A rate over `length_ms` for people. While there has been no work for that long it is of a shorter
- * time, and says so instead. Undefined before the spans have come.
- */
-export function rateOnce(
-  rate: number,
-  series: { items: readonly Span[]; step_ms: number } | undefined,
-  length_ms: number,
-  now_ms: number,
-): Scaled | undefined {
-  if (!series) return undefined;
-  const [first] = series.items;
-  const hasLasted = first !== undefined && first.start_ms <= now_ms - length_ms + series.step_ms;
-  return hasLasted ? hashrate(rate) : { value: "–", unit: charts.warming };
-}
-
-/** Whether `rateOnce` gave a number. */
-export function isMeasured(rate: Scaled | undefined): boolean {
-  return rate !== undefined && rate.unit !== charts.warming;
 }

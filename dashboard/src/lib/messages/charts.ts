@@ -10,13 +10,11 @@ export const charts = {
   asTable: "Show as table",
   asChart: "Show as chart",
   time: "Time",
-  newest: "Latest",
   block: "block",
   payout: "payout",
   hashrate: "Hashrate",
   shares: "Shares",
   refused: "Rejected",
-  warming: "warming up",
   none: "No shares in this period.",
   summary: (low: string, high: string, mean: string, span: string) =>
     `Between ${low} and ${high} over ${span}, ${mean} on average.`,

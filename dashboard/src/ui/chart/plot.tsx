@@ -5,16 +5,22 @@ import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
 import { LOCALE } from "@/lib/locale";
 import "uplot/dist/uPlot.min.css";
-import { charts } from "@/lib/messages";
 import { onThemeChange } from "@/lib/theme";
 import { formatClock, formatMoment } from "@/lib/time";
+import { Tooltip } from "./tooltip";
 import type { ChartData, Marker } from "./types";
 
-type Colours = { accent: string; ink: string; muted: string; line: string; surface: string };
+type Colours = { accent: string; muted: string; line: string; surface: string };
+/** The value under the pointer, and the pointer's position from 0 to 1. */
+type Pointer = { index: number; at: number };
+
+const MARKERS_LISTED = 3;
+/** Markers that are closer than this many pixels are drawn as one, with their count. */
+const MARKER_GAP = 34;
 
 export default function Plot({ data, height }: { data: ChartData; height: number }) {
   const host = useRef<HTMLDivElement>(null);
-  const [hovered, setHovered] = useState<number | null>(null);
+  const [hovered, setHovered] = useState<Pointer | null>(null);
   const newest = useRef(data);
   newest.current = data;
   const plot = useRef<uPlot | null>(null);
@@ -47,46 +53,39 @@ export default function Plot({ data, height }: { data: ChartData; height: number
   }, [data]);
 
   return (
-    <div>
-      <Readout data={data} index={hovered ?? data.times.length - 1} isHovered={hovered !== null} />
+    <div className="relative">
       <div ref={host} aria-hidden style={{ height }} className="w-full overflow-hidden" />
+      {hovered && <Readout data={data} {...hovered} />}
     </div>
   );
 }
 
-/** The values under the crosshair, on a fixed line: nothing covers the chart. */
-function Readout({
-  data,
-  index,
-  isHovered,
-}: {
-  data: ChartData;
-  index: number;
-  isHovered: boolean;
-}) {
-  const time = data.times[index];
-  const at_ms = time === undefined ? 0 : time;
-  const near = data.markers?.filter((marker) => Math.abs(marker.at_ms - at_ms) <= data.step_ms / 2);
+function pointerOf({ cursor, bbox, width }: uPlot): Pointer | null {
+  const index = cursor.idx ?? null;
+  if (index === null) return null;
+  return { index, at: (bbox.left / devicePixelRatio + (cursor.left ?? 0)) / width };
+}
+
+function Readout({ data, index, at }: Pointer & { data: ChartData }) {
+  const at_ms = data.times[index] ?? 0;
+  const near = (data.markers ?? []).filter(
+    (marker) => Math.abs(marker.at_ms - at_ms) <= data.step_ms / 2,
+  );
   return (
-    <p
-      aria-hidden
-      className="flex h-6 gap-x-4 overflow-hidden text-[0.83rem] whitespace-nowrap text-muted"
-    >
-      <span>{isHovered ? formatMoment(at_ms) : charts.newest}</span>
-      {[...data.lines, ...(data.counts ?? [])].map((line) => {
-        const value = line.values[index];
+    <Tooltip at={at} title={formatMoment(at_ms)}>
+      {[...data.lines, ...(data.counts ?? [])].map(({ name, values, format }) => {
+        const value = values[index] ?? null;
         return (
-          <span key={line.name}>
-            {line.name}{" "}
-            <strong className="font-semibold text-ink">
-              {value === null || value === undefined ? "–" : line.format(value)}
-            </strong>
-          </span>
+          <p key={name} className="flex justify-between gap-4">
+            {name} <strong>{value === null ? "–" : format(value)}</strong>
+          </p>
         );
       })}
-      {isHovered &&
-        near?.slice(0, 2).map((marker) => <span key={marker.label}>{marker.label}</span>)}
-    </p>
+      {near.slice(0, MARKERS_LISTED).map((marker) => (
+        <p key={`${marker.at_ms} ${marker.label}`}>{marker.label}</p>
+      ))}
+      {near.length > MARKERS_LISTED && <p>+{near.length - MARKERS_LISTED}</p>}
+    </Tooltip>
   );
 }
 
@@ -106,7 +105,6 @@ function coloursOf(element: HTMLElement): Colours {
   };
   const colours = {
     accent: colour("accent"),
-    ink: colour("ink"),
     muted: colour("muted"),
     line: colour("line"),
     surface: colour("surface"),
@@ -119,21 +117,23 @@ function optionsFor(
   element: HTMLElement,
   height: number,
   data: () => ChartData,
-  onHover: (index: number | null) => void,
+  onHover: (pointer: Pointer | null) => void,
 ): uPlot.Options {
   const colours = coloursOf(element);
   const font = `12px ${getComputedStyle(element).fontFamily}`;
   const format = (value: number) => data().lines[0]?.format(value) ?? "";
   const isLong = () => (data().times.at(-1) ?? 0) - (data().times[0] ?? 0) > 36 * 3_600_000;
-  const timeLabel = (at_s: number) => {
+  const timeLabel = (at_s: number, step_s: number) => {
     if (isLong()) return dayOf(at_s * 1000);
-    // Labels have no seconds, so ticks within a minute would repeat them.
-    return at_s % 60 === 0 ? formatClock(at_s * 1000) : "";
+    return step_s < 60
+      ? new Date(at_s * 1000).toLocaleTimeString(LOCALE)
+      : formatClock(at_s * 1000);
   };
   return {
     width: element.clientWidth,
     height,
-    padding: [14, 12, 0, 0],
+    // Half of the last time label lies to the right of its tick.
+    padding: [26, 30, 0, 0],
     legend: { show: false },
     cursor: {
       y: false,
@@ -150,9 +150,9 @@ function optionsFor(
         font,
         grid: { show: false },
         ticks: { stroke: colours.line, size: 4 },
-        space: element.clientWidth < 500 ? 64 : 90,
+        space: element.clientWidth < 500 ? 76 : 90,
         size: 30,
-        values: (_, splits) => splits.map(timeLabel),
+        values: (_, splits, _axis, _space, step_s) => splits.map((at) => timeLabel(at, step_s)),
       },
       {
         stroke: colours.muted,
@@ -175,9 +175,8 @@ function optionsFor(
       })),
     ],
     hooks: {
-      setCursor: [(plot) => onHover(plot.cursor.idx ?? null)],
-      drawAxes: [(plot) => drawLines(plot, data().markers ?? [], colours)],
-      draw: [(plot) => drawMarkers(plot, data().markers ?? [], colours)],
+      setCursor: [(plot) => onHover(pointerOf(plot))],
+      draw: [(plot) => drawMarkers(plot, data().markers ?? [], colours, font)],
     },
   };
 }
@@ -195,51 +194,54 @@ function fade(plot: uPlot, colour: string): CanvasGradient {
   return gradient;
 }
 
-/** With more than these, lines would hide what they are to point at. */
-const LINES_MAX = 15;
-
-/** Lines from the markers down, below the values. */
-function drawLines(plot: uPlot, markers: Marker[], colours: Colours): void {
-  const { ctx, bbox } = plot;
-  const [low, high] = [plot.scales.x?.min ?? 0, plot.scales.x?.max ?? 0];
-  const shown = markers.filter(({ at_ms }) => at_ms / 1000 >= low && at_ms / 1000 <= high);
-  if (shown.length > LINES_MAX) return;
-  ctx.save();
-  ctx.strokeStyle = colours.line;
-  ctx.lineWidth = devicePixelRatio;
-  for (const { at_ms } of shown) {
-    const x = Math.round(plot.valToPos(at_ms / 1000, "x", true));
-    ctx.beginPath();
-    ctx.moveTo(x, bbox.top);
-    ctx.lineTo(x, bbox.top + bbox.height);
-    ctx.stroke();
+/** The positions of the visible markers of one kind, with those that would overlap merged. */
+function groupsOf(plot: uPlot, markers: Marker[], kind: Marker["kind"]) {
+  const { left, width } = plot.bbox;
+  const positions = markers
+    .filter((marker) => marker.kind === kind)
+    .map(({ at_ms }) => Math.round(plot.valToPos(at_ms / 1000, "x", true)))
+    .filter((x) => x >= left && x <= left + width)
+    .sort((a, b) => a - b);
+  const groups: { x: number; count: number }[] = [];
+  for (const x of positions) {
+    const last = groups.at(-1);
+    if (last && x - last.x < MARKER_GAP * devicePixelRatio) last.count += 1;
+    else groups.push({ x, count: 1 });
   }
-  ctx.restore();
+  return groups;
 }
 
-/** Blocks are dots and payouts diamonds, on the upper edge where no line is. */
-function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours): void {
-  const { ctx, bbox } = plot;
-  const size = 3.5 * devicePixelRatio;
+/** Blocks are dots and payouts diamonds, each on a line of its own above the values. */
+function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours, font: string): void {
+  const { ctx } = plot;
+  const size = 3.5;
   ctx.save();
-  for (const marker of markers) {
-    const x = Math.round(plot.valToPos(marker.at_ms / 1000, "x", true));
-    if (x < bbox.left || x > bbox.left + bbox.width) continue;
-    const y = bbox.top - size;
-    ctx.beginPath();
-    if (marker.kind === "block") {
-      ctx.fillStyle = colours.ink;
-      ctx.arc(x, y, size, 0, 2 * Math.PI);
-      ctx.fill();
-    } else {
-      ctx.strokeStyle = colours.ink;
-      ctx.lineWidth = 1.5 * devicePixelRatio;
-      ctx.moveTo(x, y - size * 1.2);
-      ctx.lineTo(x + size * 1.2, y);
-      ctx.lineTo(x, y + size * 1.2);
-      ctx.lineTo(x - size * 1.2, y);
-      ctx.closePath();
-      ctx.stroke();
+  ctx.scale(devicePixelRatio, devicePixelRatio);
+  ctx.font = font;
+  ctx.textAlign = "left";
+  ctx.textBaseline = "middle";
+  ctx.fillStyle = colours.muted;
+  ctx.strokeStyle = colours.muted;
+  ctx.lineWidth = 1.5;
+  for (const [kind, y] of [
+    ["payout", 7],
+    ["block", 20],
+  ] as const) {
+    for (const group of groupsOf(plot, markers, kind)) {
+      const x = group.x / devicePixelRatio;
+      ctx.beginPath();
+      if (kind === "block") {
+        ctx.arc(x, y, size, 0, 2 * Math.PI);
+        ctx.fill();
+      } else {
+        ctx.moveTo(x, y - size);
+        ctx.lineTo(x + size, y);
+        ctx.lineTo(x, y + size);
+        ctx.lineTo(x - size, y);
+        ctx.closePath();
+        ctx.stroke();
+      }
+      if (group.count > 1) ctx.fillText(String(group.count), x + size + 2, y);
     }
   }
   ctx.restore();

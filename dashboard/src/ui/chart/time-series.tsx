@@ -9,13 +9,12 @@ import type { ChartData, Line, Marker } from "./types";
 // The plotting library is a third of all code, and no page needs it before its data.
 const Plot = lazy(preloadable(() => import("./plot")));
 
-const CHART_HEIGHT = 240;
 /** With the axis below it, in pixels. */
-export const CHART_SPACE = CHART_HEIGHT + 24;
+export const CHART_SPACE = 264;
 const TABLE_ROWS_MAX = 200;
 
 /**
- * A chart of values over time: the drawing, what it says in a sentence, and the same as a table.
+ * A chart of values over time: the drawing, a sentence for screen readers, and the same as a table.
  * `empty` stands in its place, at the same height, while there are too few points to draw.
  */
 export function TimeSeries({
@@ -39,11 +38,11 @@ export function TimeSeries({
         <ChartNote>{empty}</ChartNote>
       ) : (
         <Suspense fallback={<ChartSkeleton />}>
-          <Plot data={drawn} height={CHART_HEIGHT} />
+          <Plot data={drawn} height={CHART_SPACE} />
         </Suspense>
       )}
-      <figcaption className="mt-2 flex min-h-10 flex-wrap items-center justify-between gap-x-4 gap-y-1">
-        <span id={summaryId} className="min-w-0 text-[0.83rem] text-muted">
+      <figcaption className="mt-2 flex min-h-10 items-center justify-end">
+        <span id={summaryId} className="sr-only">
           {summary}
         </span>
         <span className="flex items-center gap-3">
@@ -103,12 +102,12 @@ function Legend({ markers }: { markers: Marker[] | undefined }) {
     <>
       {kinds.has("block") && (
         <span className="flex items-center gap-1.5 text-[0.8rem] text-muted">
-          <span aria-hidden className="size-2 rounded-full bg-ink" /> {charts.block}
+          <span aria-hidden className="size-2 rounded-full bg-muted" /> {charts.block}
         </span>
       )}
       {kinds.has("payout") && (
         <span className="flex items-center gap-1.5 text-[0.8rem] text-muted">
-          <span aria-hidden className="size-2 rotate-45 border-[1.5px] border-ink" />{" "}
+          <span aria-hidden className="size-2 rotate-45 border-[1.5px] border-muted" />{" "}
           {charts.payout}
         </span>
       )}

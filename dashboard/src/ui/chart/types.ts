@@ -13,7 +13,7 @@ export type ChartData = {
   /** The start of the interval of which each time is the middle, if they differ in length. */
   starts?: number[];
   lines: Line[];
-  /** Shown beside the lines in the readout and the table, and not drawn. */
+  /** Shown beside the lines in the tooltip and the table, and not drawn. */
   counts?: Line[];
   markers?: Marker[];
   /** Length of a step, in milliseconds. */

@@ -1,5 +1,5 @@
 import type { Block, MinerPayout } from "@/api/types";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { charts } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import type { Marker } from "../chart/types";
@@ -16,6 +16,6 @@ export function payoutMarkers(payouts: readonly MinerPayout[]): Marker[] {
   return payouts.map(({ payout, transfer_atomic }) => ({
     at_ms: payout.reserved_at_ms,
     kind: "payout",
-    label: charts.payoutOf(formatAmount(transfer_atomic, { digits: 4 })),
+    label: charts.payoutOf(formatShortAmount(transfer_atomic)),
   }));
 }
