@@ -36,9 +36,10 @@ export function forCoin(url: string): string {
   return url.replace(/\/(api|admin)\/v1(?!\/coins\b)/, `$&${prefixOf()}`);
 }
 
-/** The open page in another coin, without what belongs to this one: an address, or a query. */
+/** The open page in another coin, without what belongs to this one: an address, a block or a query. */
 export function samePageIn(name: string): string {
   const { rest } = splitPath(location.pathname);
+  if (rest.startsWith("/blocks/")) return `${prefixOf(name)}/blocks`;
   // Two leading slashes would name another host.
   return prefixOf(name) + (/^\/(miner\/|\/)/.test(rest) ? "/" : rest);
 }

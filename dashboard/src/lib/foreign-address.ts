@@ -8,20 +8,26 @@ import { withoutBlanks } from "./typed";
 export type ForeignAddress = { coin: Coin; address: string };
 
 /** The other coins' folders are loaded only once the text is not an address of this coin. */
-export function useForeignAddress(typed: string, coins: readonly Coin[]): ForeignAddress | null {
+export async function findForeignAddress(
+  typed: string,
+  coins: readonly Coin[],
+): Promise<ForeignAddress | null> {
   const text = withoutBlanks(typed);
-  const others = coins.filter(({ name }) => name !== coin.name);
-  const names = others.map(({ name }) => name);
-  const isCandidate = names.length > 0 && text !== "" && !checkAddress(text).ok;
-  const { data } = useQuery({
-    queryKey: ["adapters", names],
-    queryFn: () => Promise.all(names.map(loadOwnAdapter)),
-    staleTime: Number.POSITIVE_INFINITY,
-    enabled: isCandidate,
-  });
-  for (const [index, other] of others.entries()) {
-    const check = isCandidate ? data?.[index]?.checkAddress(text) : undefined;
+  if (text === "" || checkAddress(text).ok) return null;
+  for (const other of coins.filter(({ name }) => name !== coin.name)) {
+    const adapter = await loadOwnAdapter(other.name).catch(() => null);
+    const check = adapter?.checkAddress(text);
     if (check?.ok) return { coin: other, address: check.address };
   }
   return null;
+}
+
+export function useForeignAddress(typed: string, coins: readonly Coin[]): ForeignAddress | null {
+  const { data } = useQuery({
+    queryKey: ["foreign address", typed, coins],
+    queryFn: () => findForeignAddress(typed, coins),
+    enabled: coins.length > 1,
+    gcTime: 0,
+  });
+  return data ?? null;
 }

@@ -1,10 +1,5 @@
 import { expect, test } from "vitest";
-import { effortBand, effortProbability, poissonProbability, poissonQuantile } from "./luck";
-
-test("a round of twice the mean is nothing strange", () => {
-  expect(1 - effortProbability(1)).toBeCloseTo(0.3679, 4);
-  expect(1 - effortProbability(3)).toBeCloseTo(0.0498, 4);
-});
+import { effortBand } from "./luck";
 
 test("the band of one round is that of an exponential value", () => {
   const band = effortBand(1);
@@ -23,12 +18,4 @@ test("the band narrows with the root of the rounds, and both ways of reckoning m
   expect(exact?.low).toBeCloseTo(approximate?.low ?? 0, 3);
   expect(exact?.high).toBeCloseTo(approximate?.high ?? 0, 3);
   expect(effortBand(0)).toBeNull();
-});
-
-test("poisson quantiles agree with their sums", () => {
-  expect(poissonProbability(3, 0)).toBeCloseTo(Math.exp(-3), 10);
-  expect(poissonQuantile(3, 0.05)).toBe(1);
-  expect(poissonQuantile(3, 0.95)).toBe(6);
-  expect(poissonQuantile(0.01, 0.95)).toBe(0);
-  expect(poissonQuantile(10_000, 0.05)).toBe(9_836);
 });

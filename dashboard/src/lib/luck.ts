@@ -6,11 +6,6 @@ export type Band = { low: number; high: number };
 
 const EXACT_ROUNDS_MAX = 400;
 
-/** Probability that a round took at most `effort`. */
-export function effortProbability(effort: number): number {
-  return 1 - Math.exp(-Math.max(0, effort));
-}
-
 /** The band of the mean effort of `rounds` rounds that holds with 90 %. */
 export function effortBand(rounds: number): Band | null {
   if (rounds < 1) return null;
@@ -35,7 +30,7 @@ function gammaProbability(rounds: number, x: number): number {
 }
 
 /** P(Poisson(mean) <= count). */
-export function poissonProbability(mean: number, count: number): number {
+function poissonProbability(mean: number, count: number): number {
   if (count < 0) return 0;
   let logTerm = -mean;
   let sum = 0;
@@ -44,25 +39,6 @@ export function poissonProbability(mean: number, count: number): number {
     sum += Math.exp(logTerm);
   }
   return Math.min(1, sum);
-}
-
-const POISSON_EXACT_MAX = 500;
-
-/** Smallest count that a Poisson variable of this mean does not exceed with `probability`. */
-export function poissonQuantile(mean: number, probability: number): number {
-  if (mean <= 0) return 0;
-  if (mean > POISSON_EXACT_MAX) {
-    return Math.max(0, Math.round(mean + normalQuantile(probability) * Math.sqrt(mean)));
-  }
-  let logTerm = -mean;
-  let sum = Math.exp(logTerm);
-  let count = 0;
-  while (sum < probability && count < 4 * POISSON_EXACT_MAX) {
-    count += 1;
-    logTerm += Math.log(mean) - Math.log(count);
-    sum += Math.exp(logTerm);
-  }
-  return count;
 }
 
 /** Good to a thousandth for the many rounds it is used for. */

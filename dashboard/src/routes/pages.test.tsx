@@ -16,6 +16,7 @@ const PAGES = [
   `/miner/${ADDRESS}`,
   `/miner/${ADDRESS}/rig1`,
   "/blocks",
+  `/blocks/${"ab".repeat(32)}`,
   "/payouts",
   "/bonus",
   "/bonus?day=20002",

@@ -4,14 +4,16 @@ import { Button } from "./button";
 /** The way to older rows, as long as there are any. */
 export function LoadMore({
   query,
+  label = common.loadMore,
 }: {
   query: { hasNextPage: boolean; isFetchingNextPage: boolean; fetchNextPage: () => unknown };
+  label?: string;
 }) {
   if (!query.hasNextPage) return null;
   return (
     <div className="flex justify-center border-t border-line p-3">
       <Button onClick={() => query.fetchNextPage()} disabled={query.isFetchingNextPage}>
-        {common.loadMore}
+        {label}
       </Button>
     </div>
   );

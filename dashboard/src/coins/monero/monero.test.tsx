@@ -61,8 +61,14 @@ test("a signature keeps its case and is found in what the wallet prints", () => 
 test("a Monero address in the search of XELIS leads to Monero's page", async () => {
   await openSite("/", [MONERO]);
   await type("Find a miner by address", STANDARD);
-  const link = await screen.findByRole("link", { name: /This is a Monero address/ });
-  expect(link.getAttribute("href")).toBe(`/coins/monero/miner/${STANDARD}`);
+  await screen.findByRole("list", { name: "Coin" });
+  const assign = vi.fn();
+  vi.stubGlobal("location", { ...location, assign });
+  fireEvent.click(screen.getByRole("button", { name: "Show miner" }));
+  await waitFor(() => expect(assign).toHaveBeenCalledWith(`/coins/monero/miner/${STANDARD}`));
+  expect(screen.getByLabelText("Find a miner by address").getAttribute("aria-invalid")).not.toBe(
+    "true",
+  );
 });
 
 test("a XELIS address on Monero's start page leads to the start page of XELIS", async () => {

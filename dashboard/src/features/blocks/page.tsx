@@ -10,10 +10,10 @@ import { formatRoughly } from "@/lib/time";
 import { LoadMore } from "@/ui/load-more";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { BlocksTable } from "@/ui/pool/blocks-table";
 import { Segmented } from "@/ui/segmented";
 import { LatePanel } from "./late-panel";
-import { LuckPanel } from "./luck-panel";
+import { Luck } from "./luck";
+import { BlocksTable } from "./table";
 
 const route = getRouteApi("/blocks");
 const FILTERS = ["all", "maturing", "settled", "orphaned"] as const;
@@ -21,24 +21,22 @@ const FILTERS = ["all", "maturing", "settled", "orphaned"] as const;
 export default function BlocksPage() {
   const { state = "all" } = route.useSearch();
   const navigate = route.useNavigate();
-  const pool = useQuery(poolQuery);
   const list = useInfiniteQuery(blocksQuery(state));
   const setState = (next: BlockFilter) =>
     navigate({ search: next === "all" ? {} : { state: next }, replace: true, resetScroll: false });
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
-      <PageTitle title={blocks.title} intro={blocks.intro} />
-      <LuckPanel />
+      <PageTitle title={blocks.title} intro={blocks.intro}>
+        <Luck />
+      </PageTitle>
       <Panel
         flush
-        title={blocks.title}
+        title={blocks.all}
         actions={
           <Segmented
             label={blocks.filter}
             value={state}
-            options={FILTERS.map(
-              (filter) => [filter, countedName(filter, pool.data?.totals)] as const,
-            )}
+            options={FILTERS.map((filter) => [filter, blocks.filters[filter]] as const)}
             onChange={setState}
           />
         }
@@ -51,32 +49,12 @@ export default function BlocksPage() {
   );
 }
 
-type Totals = {
-  blocks: number;
-  blocks_maturing: number;
-  blocks_settled: number;
-  blocks_orphaned: number;
-};
-
-function countedName(filter: BlockFilter, totals: Totals | undefined): string {
-  const name = blocks.filters[filter];
-  // The width of two figures, so that nothing moves when they come.
-  if (!totals) return `${name} \u2007\u2007`;
-  const count = {
-    all: totals.blocks,
-    maturing: totals.blocks_maturing,
-    settled: totals.blocks_settled,
-    orphaned: totals.blocks_orphaned,
-  }[filter];
-  return `${name} ${count}`;
-}
-
 function BlockList({ filter }: { filter: BlockFilter }) {
   const pool = useQuery(poolQuery);
   const query = useInfiniteQuery(blocksQuery(filter));
   const links = useLinks();
   return (
-    <Loaded query={query} skeleton={<RowsSkeleton rows={8} cells={7} />}>
+    <Loaded query={query} skeleton={<RowsSkeleton rows={8} cells={2} />}>
       {({ pages }) => {
         const items = pages.flatMap((page) => page.items);
         if (items.length === 0) return <NoBlocks filter={filter} />;

@@ -12,7 +12,8 @@ export const schemes = {
 
 export const blocks = {
   title: "Blocks",
-  intro: "All blocks found by the pool, including orphaned blocks.",
+  intro: "Open a block to see how its reward was split, and to verify your own part.",
+  all: "All blocks",
   columns: {
     height: "Height",
     hash: "Hash",
@@ -23,8 +24,8 @@ export const blocks = {
     reward: "Reward",
     found: "Found",
   },
-  states: { maturing: "Maturing", settled: "Credited", orphaned: "Orphaned" },
-  filters: { all: "All", maturing: "Maturing", settled: "Credited", orphaned: "Orphaned" },
+  states: { maturing: "Confirming", settled: "Credited", orphaned: "Orphaned" },
+  filters: { all: "All", maturing: "Confirming", settled: "Credited", orphaned: "Orphaned" },
   filter: "Filter by status",
   maturity: "Progress until the block is stable",
   passed: (passed: number, all: number) => `${passed}/${all}`,
@@ -41,32 +42,20 @@ export const blocks = {
     filtered: "No blocks have this status.",
   },
   luck: {
-    title: "Pool luck",
-    intro:
-      "Effort is the work spent on a block divided by the expected work. It is never adjusted, so bad luck is visible.",
-    newest: (blocks: number) => `Last ${blocks}`,
-    all: (blocks: number) => `All ${blocks}`,
     mean: "Average effort",
-    band: (low: string, high: string) => `90% of honest pools fall between ${low} and ${high}`,
-    inside: "Normal range",
-    lucky: "Unusually lucky",
-    unlucky: "Unusually unlucky",
-    none: "Luck is shown after the first block.",
-    how: "Effort is exponentially distributed: 37% of rounds exceed 100%, and 5% exceed 300%. The normal range narrows with more rounds.",
-    dots: "Effort of recent blocks",
-    dot: (height: string, effort: string) => `Block ${height}: ${effort}`,
+    hint: "The work spent on a block divided by the expected work. 100% is average, and lower is luckier.",
+    band: (blocks: number, low: string, high: string) =>
+      `Over the last ${blocks} found, ${low} to ${high} is normal.`,
+    inside: "Normal",
+    lucky: "Lucky",
+    unlucky: "Unlucky",
   },
   late: {
     title: "Late blocks",
     columns: {
       late: "Heights late",
-      found: "Found",
       orphaned: "Orphaned",
       worth: "Reward vs. on time",
     },
-  },
-  hints: {
-    effort:
-      "The pool’s work since the previous block, divided by the expected work per block. 100% is average, and lower is luckier. Values above 100% are normal and occur in 37% of rounds.",
   },
 } as const;

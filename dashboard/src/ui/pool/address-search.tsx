@@ -3,41 +3,43 @@ import { ArrowRight } from "lucide-react";
 import { type FormEvent, useState } from "react";
 import { checkAddress, shortAddress } from "@/lib/address";
 import { adapter, type Coin, prefixOf } from "@/lib/coin";
-import { useForeignAddress } from "@/lib/foreign-address";
+import { findForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
 import { forgetAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
-import { ForeignAddressLink } from "./foreign-address";
 
 /** Takes an address to its page, after the browser has checked it; remembers the last five. */
 export function AddressSearch({
   prefix,
   coins = [],
+  check,
 }: {
   prefix: string | undefined;
   coins?: readonly Coin[];
+  /** Passes the address to the page instead of opening it. */
+  check?: { label: string; button: string; onAddress: (address: string) => void };
 }) {
   const [typed, setTyped] = useState("");
   const [problem, setProblem] = useState<string | null>(null);
   const recent = useRecentAddresses();
   const navigate = useNavigate();
-  const foreign = useForeignAddress(typed, coins);
-  const elsewhere = foreign && `${prefixOf(foreign.coin.name)}/miner/${foreign.address}`;
-  const submit = (event: FormEvent) => {
+  const open = (address: string) =>
+    check ? check.onAddress(address) : navigate({ to: "/miner/$address", params: { address } });
+  const submit = async (event: FormEvent) => {
     event.preventDefault();
-    if (elsewhere) return location.assign(elsewhere);
-    const check = checkAddress(typed, prefix);
-    if (!check.ok) return setProblem(check.problem);
-    void navigate({ to: "/miner/$address", params: { address: check.address } });
+    const result = checkAddress(typed, prefix);
+    if (result.ok) return open(result.address);
+    const foreign = await findForeignAddress(typed, coins);
+    if (foreign) location.assign(`${prefixOf(foreign.coin.name)}/miner/${foreign.address}`);
+    else setProblem(result.problem);
   };
-  const open = (address: string) => navigate({ to: "/miner/$address", params: { address } });
   return (
     <form onSubmit={submit} noValidate>
       <div className="flex items-end gap-2">
         <div className="min-w-0 flex-1">
           <TextField
-            label={addresses.search}
+            label={check?.label ?? addresses.search}
             value={typed}
             onChange={(event) => {
               setTyped(event.target.value);
@@ -52,11 +54,10 @@ export function AddressSearch({
             className="font-mono text-sm"
           />
         </div>
-        <Button kind="primary" type="submit" className={problem ? "mb-[1.72rem]" : ""}>
-          {addresses.open} <ArrowRight size={15} aria-hidden />
+        <Button type="submit" className={problem ? "mb-[1.72rem]" : ""}>
+          {check?.button ?? addresses.open} <ArrowRight size={15} aria-hidden />
         </Button>
       </div>
-      {elsewhere && <ForeignAddressLink coin={foreign.coin} href={elsewhere} />}
       {recent.length > 0 && (
         <div className="mt-2.5 flex flex-wrap items-center gap-x-3 gap-y-1 text-sm">
           <span className="text-muted">{addresses.recent}</span>

@@ -2,8 +2,8 @@ import { screen, within } from "@testing-library/react";
 import { expect, test } from "vitest";
 import type { Block } from "@/api/types";
 import { renderPage } from "@/testing/render";
-import { BlocksTable } from "./blocks-table";
-import { heightsPassed } from "./maturity";
+import { heightsPassed } from "@/ui/pool/maturity";
+import { BlocksTable } from "./table";
 
 const block = (change: Partial<Block>): Block => ({
   hash: "ab".repeat(32),
@@ -47,7 +47,7 @@ test("a maturing block shows how far it is and that its reward is an expectation
   const row = await show({});
   expect(row.getAllByText("12/24").length).toBeGreaterThan(0);
   expect(row.getAllByRole("progressbar")[0]?.getAttribute("aria-valuenow")).toBe("12");
-  expect(row.getByText(/≈ 1\.4300/)).toBeTruthy();
+  expect(row.getByTitle(/^Estimated reward/).textContent).toMatch(/^≈ 1\.430? XEL$/);
 });
 
 test("effort is shown as it was, however unlucky", async () => {
@@ -57,7 +57,7 @@ test("effort is shown as it was, however unlucky", async () => {
 test("a credited block shows what the chain paid", async () => {
   const row = await show({ status: "settled", amount_atomic: "143868079" });
   expect(row.getAllByText("Credited").length).toBeGreaterThan(0);
-  expect(row.getByText(/^1\.4386/)).toBeTruthy();
+  expect(row.getByText(/^1\.438/)).toBeTruthy();
 });
 
 test("an orphaned block pays nothing", async () => {
@@ -70,7 +70,7 @@ test("a finder who hides is no link, and no name either", async () => {
   const row = await show({ miner: null, worker: null, is_finder_hidden: true } as never);
   expect(row.getByText("hidden")).toBeTruthy();
   expect(row.getByRole("button", { name: /hidden/ })).toBeTruthy();
-  expect(row.queryByRole("link")).toBeNull();
+  expect(row.getByRole("link").getAttribute("href")).toBe(`/blocks/${"ab".repeat(32)}`);
 });
 
 test("maturity never leaves its scale", () => {

@@ -1,0 +1,118 @@
+import { fireEvent, screen, within } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import type { BlockProof } from "@/api/blocks";
+import type { Block } from "@/api/types";
+import { formatAmount } from "@/lib/amount";
+import { samePageIn } from "@/lib/coin";
+import { blockPage as words } from "@/lib/messages/block-page";
+import { forgetAddresses, rememberAddress } from "@/lib/recent";
+import { openSite } from "@/testing/coins";
+import { RECORDED, recorded } from "@/testing/recorded";
+
+const { address, hash } = RECORDED;
+const PAGE = `/blocks/${hash}`;
+const OWN_PAGE = `${PAGE}?miner=${address}`;
+const PROOF = recorded("/api/v1/blocks/{hash}/proof");
+const isOwn = ({ miner }: { miner: string }) => miner === address;
+const [OWN] = PROOF.items.filter(isOwn);
+if (!OWN) throw new Error("the recorded miner has no row in the recorded block");
+
+afterEach(() => {
+  vi.unstubAllGlobals();
+  forgetAddresses();
+});
+
+type Changes = { block?: Partial<Block>; proof?: Partial<BlockProof>; isHidden?: boolean };
+
+/** Selects the proof's rows as a node does: a hidden miner's only for a request that names it. */
+async function open(path: string, { block, proof, isHidden = false }: Changes = {}) {
+  const changed = { ...PROOF, ...proof };
+  const select = () => {
+    const url = String(vi.mocked(fetch).mock.calls.findLast(isProofRequest)?.[0]);
+    const named = new URL(url, location.origin).searchParams.get("miner");
+    const items = changed.items.filter((part) =>
+      named ? part.miner === named : !(isHidden && isOwn(part)),
+    );
+    return { ...changed, items };
+  };
+  return openSite(path, [], {
+    [`/api/v1${PAGE}`]: { ...recorded("/api/v1/blocks/{hash}"), ...block },
+    [`/api/v1${PAGE}/proof`]: select,
+  });
+}
+
+const isProofRequest = ([url]: unknown[]) => String(url).includes("/proof");
+const region = async (name: string) => within(await screen.findByRole("region", { name }));
+
+test("the row of the last viewed address matches, and is marked in the split", async () => {
+  rememberAddress(address);
+  await open(PAGE);
+  const own = await region(words.own);
+  await own.findByText(words.match);
+  expect(own.getAllByText(formatAmount(OWN.amount_atomic)).length).toBeGreaterThan(0);
+  const split = await region(words.split);
+  expect(await split.findAllByRole("link")).toHaveLength(PROOF.items.length);
+  expect(
+    within(split.getByText(words.you).closest("tr") as HTMLElement).getByTitle(address),
+  ).toBeTruthy();
+  expect(screen.queryByText(words.mismatchText)).toBeNull();
+});
+
+test("a row that is one atomic unit short does not match", async () => {
+  const short = { ...OWN, amount_atomic: String(BigInt(OWN.amount_atomic) - 1n) };
+  await open(OWN_PAGE, {
+    proof: { items: PROOF.items.map((part) => (isOwn(part) ? short : part)) },
+  });
+  const own = await region(words.own);
+  await own.findByText(words.mismatch);
+  expect(own.getByText(words.computed).nextSibling?.textContent).toContain(
+    formatAmount(OWN.amount_atomic),
+  );
+  await (await region(words.split)).findByText(words.mismatchText);
+});
+
+test("a hidden miner enters its address and verifies a row that the split omits", async () => {
+  await open(PAGE, { isHidden: true });
+  await screen.findByText(/^Hidden miners have the remaining \d/);
+  fireEvent.change(screen.getByLabelText(words.search.label), { target: { value: address } });
+  fireEvent.click(screen.getByRole("button", { name: words.search.button }));
+  await screen.findByText(words.match);
+  await screen.findByText(/^Hidden miners/);
+  expect((await region(words.split)).queryByTitle(address)).toBeNull();
+});
+
+test("a confirming block is verified against its estimate, which the request names", async () => {
+  const unsettled = { amount_atomic: null, fee_atomic: null, is_handed_out: null };
+  const block = { ...unsettled, status: "maturing", expected_atomic: PROOF.amount_atomic } as const;
+  await open(OWN_PAGE, { block });
+  await (await region(words.ownEstimate)).findByText(words.match);
+  expect(vi.mocked(fetch).mock.calls.find(isProofRequest)?.[0]).toContain(
+    `amount_atomic=${PROOF.amount_atomic}`,
+  );
+});
+
+test("pruned weights are reported, and neither match nor mismatch", async () => {
+  await open(OWN_PAGE, { proof: { items: [] } });
+  await screen.findByText(words.unlistedText);
+  expect(screen.getByText(words.absent)).toBeTruthy();
+  expect([screen.queryByText(words.match), screen.queryByText(words.mismatch)]).toEqual([
+    null,
+    null,
+  ]);
+});
+
+test.each([
+  [{ scheme: "pps" }, words.perShare],
+  [{ status: "orphaned" }, words.orphaned],
+  [{ status: "maturing", amount_atomic: null, expected_atomic: null }, words.noEstimate],
+] as const)("a block with %o has no split", async (block, text) => {
+  await open(OWN_PAGE, { block });
+  await screen.findByText(text);
+  expect(vi.mocked(fetch).mock.calls.filter(isProofRequest)).toEqual([]);
+});
+
+test.each(["ab".repeat(32), "nonsense"])("the hash %s is not a block of the pool", async (text) => {
+  await open(`/blocks/${text}`);
+  await screen.findByText(words.unknown);
+  expect(samePageIn("dozen")).toBe("/coins/dozen/blocks");
+});

@@ -1,0 +1,112 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import type { ReactNode } from "react";
+import { type BlockProof, blockProofQuery } from "@/api/blocks";
+import { useLinks } from "@/api/links";
+import type { Block } from "@/api/types";
+import { formatAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { blockPage as words } from "@/lib/messages/block-page";
+import { formatExactly, formatPercent } from "@/lib/number";
+import { State } from "@/ui/badge";
+import { Disclosure } from "@/ui/disclosure";
+import { Breakdown } from "@/ui/figure-card";
+import { Loaded, Panel } from "@/ui/panel";
+import { AddressLink } from "@/ui/pool/address";
+import { AddressSearch } from "@/ui/pool/address-search";
+import { Amount } from "@/ui/pool/amount";
+import { isVerified, rewardOf, type Split, shareOf } from "./split";
+
+type Props = { block: Block; split: Split };
+
+/** The visitor's reward, recomputed in the browser. `children` appear once its height is known. */
+export function OwnRow({
+  block,
+  split,
+  address,
+  onAddress,
+  children,
+}: Props & {
+  address: string | undefined;
+  onAddress: (address: string) => void;
+  children: ReactNode;
+}) {
+  const { prefix } = useLinks();
+  const query = useInfiniteQuery({
+    ...blockProofQuery(block.hash, String(split.amount), address ?? ""),
+    enabled: address !== undefined,
+  });
+  const search = <AddressSearch prefix={prefix} check={{ ...words.search, onAddress }} />;
+  return (
+    <>
+      <Panel
+        title={block.status === "settled" ? words.own : words.ownEstimate}
+        actions={address && <AddressLink address={address} />}
+        className="panel-primary"
+      >
+        {address === undefined ? (
+          <>
+            <p className="mb-3 text-muted">{words.invitation}</p>
+            {search}
+          </>
+        ) : (
+          <Loaded query={query} skeleton={<span className="skeleton h-44 w-full" />}>
+            {({ pages: [proof] }) => (
+              <>
+                {proof && <Verdict {...{ block, split, proof }} />}
+                <Disclosure title={words.another}>{search}</Disclosure>
+              </>
+            )}
+          </Loaded>
+        )}
+      </Panel>
+      {!query.isLoading && children}
+    </>
+  );
+}
+
+function Verdict({ block, split, proof }: Props & { proof: BlockProof }) {
+  const [part] = proof.items;
+  if (!part) return <p className="mb-2">{words.absent}</p>;
+  const total = BigInt(proof.weights_total);
+  const isMatch = isVerified(block, split, [part], total);
+  const isSolo = block.scheme === "solo";
+  const weights = [
+    { label: words.weight, value: formatExactly(part.weight) },
+    { label: words.total, value: formatExactly(proof.weights_total) },
+  ];
+  return (
+    <>
+      <p className="text-muted">
+        <span className="figure text-[2.2rem] text-ink max-sm:text-[1.7rem]">
+          {formatAmount(part.amount_atomic)}
+        </span>{" "}
+        {coin.symbol}
+      </p>
+      <p role="status" className="mt-2 mb-1">
+        <State tone={isMatch ? "good" : "bad"} className="mr-2 align-top">
+          {isMatch ? words.match : words.mismatch}
+        </State>
+        {isMatch ? words.matchText : words.mismatchText}
+      </p>
+      <Disclosure title={words.calculation} isOpen={!isMatch}>
+        <p className="mb-2 text-sm">{isSolo ? words.soloFormula : words.formula}</p>
+        <div className="mb-2 [overflow-wrap:anywhere]">
+          <Breakdown
+            rows={[
+              { label: words.shared, value: <Amount atomic={split.shared} /> },
+              ...(isSolo ? [] : weights),
+              {
+                label: words.ownShare,
+                value: formatPercent(shareOf(block, BigInt(part.weight), total), { digits: 2 }),
+              },
+              {
+                label: words.computed,
+                value: <Amount atomic={rewardOf(block, split, part, total)} />,
+              },
+            ]}
+          />
+        </div>
+      </Disclosure>
+    </>
+  );
+}

@@ -1,0 +1,81 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { blockProofQuery } from "@/api/blocks";
+import type { Block } from "@/api/types";
+import { blocks } from "@/lib/messages";
+import { blockPage as words } from "@/lib/messages/block-page";
+import { formatPercent } from "@/lib/number";
+import { Tag } from "@/ui/badge";
+import { Banner } from "@/ui/banner";
+import { LoadMore } from "@/ui/load-more";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { AddressLink } from "@/ui/pool/address";
+import { Amount } from "@/ui/pool/amount";
+import { TableHead } from "@/ui/table-head";
+import { isVerified, type Split, shareOf, sumOf } from "./split";
+
+/** Every listed miner's part of a block. */
+export function SplitPanel({
+  block,
+  split,
+  address,
+}: {
+  block: Block;
+  split: Split;
+  address: string | undefined;
+}) {
+  const query = useInfiniteQuery(blockProofQuery(block.hash, String(split.amount)));
+  return (
+    <Panel title={words.split} flush>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
+        {({ pages }) => {
+          const parts = pages.flatMap(({ items }) => items);
+          if (parts.length === 0) return <Empty title={words.unlisted}>{words.unlistedText}</Empty>;
+          const total = BigInt(pages[0]?.weights_total ?? 0);
+          const hidden = query.hasNextPage ? 0n : total - sumOf(parts, "weight");
+          const share = (weight: bigint) =>
+            formatPercent(shareOf(block, weight, total), { digits: 2 });
+          return (
+            <>
+              {!isVerified(block, split, parts, total) && (
+                <div className="p-3">
+                  <Banner tone="bad">{words.mismatchText}</Banner>
+                </div>
+              )}
+              <table className="table table-brief">
+                <TableHead
+                  columns={[
+                    { name: words.miner },
+                    { name: blocks.columns.reward, isNumber: true },
+                    { name: words.share, isNumber: true },
+                  ]}
+                />
+                <tbody>
+                  {parts.map((part) => (
+                    <tr key={part.miner}>
+                      <td>
+                        <AddressLink address={part.miner} />{" "}
+                        {part.miner === address && <Tag>{words.you}</Tag>}
+                      </td>
+                      <td data-align="right">
+                        <Amount atomic={part.amount_atomic} />
+                      </td>
+                      <td data-align="right" className="text-muted">
+                        {share(BigInt(part.weight))}
+                      </td>
+                    </tr>
+                  ))}
+                </tbody>
+              </table>
+              {hidden > 0n && (
+                <p className="border-t border-line px-5 py-3 text-sm text-muted max-sm:px-4">
+                  {words.hidden(share(hidden))}
+                </p>
+              )}
+              <LoadMore query={query} label={words.more} />
+            </>
+          );
+        }}
+      </Loaded>
+    </Panel>
+  );
+}

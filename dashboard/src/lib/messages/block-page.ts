@@ -1,0 +1,43 @@
+export const blockPage = {
+  block: "Block",
+  title: (height: string) => `Block ${height}`,
+  unknown: "The pool has not found a block with this hash.",
+  details: "Details",
+  estimated: "Estimated reward",
+  fee: (percent: string) => `Pool fee (${percent})`,
+  shared: "For miners",
+  reserve: "To the reserve",
+  orphaned: "This block was orphaned, so it has no reward to split.",
+  perShare:
+    "This block was found by PPS or FPPS work, which is paid per share. Its whole reward goes to the reserve that funds those payments.",
+  noEstimate: "The reward of this block is not known yet. Its split appears once it is credited.",
+  own: "Your reward",
+  ownEstimate: "Your estimated reward",
+  invitation:
+    "Enter your address, and your browser recomputes your reward from the published weights.",
+  search: { label: "Miner address", button: "Verify" },
+  another: "Verify another address",
+  absent: "This block lists no reward for this address.",
+  match: "Matches",
+  matchText: "Your browser computed the same amount from the published data.",
+  mismatch: "Does not match",
+  mismatchText:
+    "The pool’s figures for this block differ from your browser’s calculation. Report this to the pool operator.",
+  calculation: "Show the calculation",
+  formula:
+    "The amount for miners × your weight ÷ the total weight, rounded down. A weight measures the recent work of a miner when the block was found.",
+  soloFormula: "The finder of a solo block receives its whole reward, minus the pool fee.",
+  weight: "Your weight",
+  total: "Total weight",
+  ownShare: "Your share",
+  computed: "Computed in your browser",
+  split: "Reward split",
+  miner: "Miner",
+  share: "Share",
+  you: "you",
+  more: "Show more",
+  hidden: (percent: string) => `Hidden miners have the remaining ${percent}.`,
+  unlisted: "No miners are listed",
+  unlistedText:
+    "Either they are hidden, or the pool no longer has the weights of this old block. Each miner’s statement shows what was credited.",
+} as const;
