@@ -1,40 +1,21 @@
 import { expect, test } from "vitest";
-import { earnings, expectedBlockTime } from "./earnings";
+import { dailyEarnings, expectedBlockTime } from "./earnings";
 
-const input = {
-  hashrate: 1_000,
-  poolHashrate: 9_000,
-  networkDifficulty: 8_640_000,
-  blockReward: 1,
-  feeBps: 100,
-  scheme: "pplns",
-};
+const chain = { difficulty: "8640000", next_reward_atomic: "900", average_fees_atomic: "100" };
 
-test("the mean is the miner's part of the network's work, less the fee", () => {
-  const [day] = earnings(input);
-  expect(day?.mean).toBeCloseTo(10 * 0.99);
-  expect(day?.blocks).toBeCloseTo(100);
+test("earnings are the expected blocks with their transaction fees, less the pool's fee", () => {
+  expect(dailyEarnings(1_000, chain, 100)).toBe(9_900n);
+  expect(dailyEarnings(0.5, chain, 0)).toBe(5n);
+  expect(dailyEarnings(0, chain, 100)).toBe(0n);
 });
 
-test("the spread of a share of many blocks is smaller than that of blocks of one's own", () => {
-  const [shared] = earnings(input);
-  const [alone] = earnings({ ...input, scheme: "solo" });
-  expect(alone?.mean).toBeCloseTo(shared?.mean ?? 0);
-  expect((alone?.high ?? 0) - (alone?.low ?? 0)).toBeGreaterThan(
-    (shared?.high ?? 0) - (shared?.low ?? 0),
-  );
-  expect(shared?.low).toBeCloseTo(84 * 0.1 * 0.99);
+test("nothing is estimated without a difficulty, a reward or a finite hashrate", () => {
+  expect(dailyEarnings(1, { ...chain, difficulty: null }, 0)).toBeNull();
+  expect(dailyEarnings(1, { ...chain, next_reward_atomic: null }, 0)).toBeNull();
+  expect(dailyEarnings(Number.MAX_VALUE, chain, 0)).toBeNull();
 });
 
-test("work that is paid at once has no spread", () => {
-  for (const period of earnings({ ...input, scheme: "pps" })) {
-    expect(period.low).toBe(period.mean);
-    expect(period.high).toBe(period.mean);
-  }
-});
-
-test("without any hashrate nothing is earned and no block comes", () => {
-  expect(earnings({ ...input, hashrate: 0 }).every(({ mean }) => mean === 0)).toBe(true);
+test("without any hashrate no block comes", () => {
   expect(expectedBlockTime(0, 5)).toBe(Number.POSITIVE_INFINITY);
   expect(expectedBlockTime(10, 600)).toBe(60_000);
 });

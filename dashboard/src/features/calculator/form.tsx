@@ -19,14 +19,12 @@ export function CalculatorForm({
   currency: string | undefined;
 }) {
   const { fields, change } = inputs;
-  // Filled in by the page, which does not question itself.
-  const known = fields.reward === null ? inputs.reward : null;
   const number = (label: string, text: string, onText: (text: string) => void, hint?: string) => (
     <TextField
       label={label}
       inputMode="decimal"
       value={text}
-      error={text === known ? undefined : wrong(text)}
+      error={wrong(text)}
       hint={hint}
       onChange={(event) => onText(event.target.value)}
     />
@@ -57,21 +55,23 @@ export function CalculatorForm({
           </option>
         ))}
       </SelectField>
-      {number(
-        calculator.reward,
-        inputs.reward,
-        (reward) => change({ reward }),
-        inputs.isRewardKnown ? calculator.rewardHint : calculator.noReward,
+      {/* Without the coin's price, a cost cannot be compared with the earnings. */}
+      {currency && (
+        <div className="grid grid-cols-2 items-start gap-2">
+          {number(
+            calculator.power,
+            fields.watts,
+            (watts) => change({ watts }),
+            calculator.optional,
+          )}
+          {number(
+            calculator.priceIn(currency),
+            fields.price,
+            (price) => change({ price }),
+            calculator.optional,
+          )}
+        </div>
       )}
-      <div className="grid grid-cols-2 items-start gap-2">
-        {number(calculator.power, fields.watts, (watts) => change({ watts }), calculator.optional)}
-        {number(
-          currency ? calculator.priceIn(currency) : calculator.price,
-          fields.price,
-          (price) => change({ price }),
-          calculator.optional,
-        )}
-      </div>
     </form>
   );
 }

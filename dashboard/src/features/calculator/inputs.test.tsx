@@ -5,7 +5,7 @@ test("the example is a round tenth of the pool", () => {
   expect(exampleRate(88)).toEqual({ rate: "9", unit: "H/s" });
   expect(exampleRate(1_234_567)).toEqual({ rate: "100", unit: "kH/s" });
   expect(exampleRate(3)).toEqual({ rate: "1", unit: "H/s" });
-  expect(exampleRate(0)).toEqual({ rate: "10", unit: "kH/s" });
+  expect(exampleRate(0)).toEqual({ rate: "1", unit: "H/s" });
 });
 
 test("numbers are above zero, and none that could be two is taken for one of them", () => {

@@ -1,11 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
-import { poolQuery } from "@/api/queries";
-import type { Pool } from "@/api/types";
-import { currentPrice } from "@/lib/fiat";
+import { networkQuery, poolQuery } from "@/api/queries";
+import type { Network, Pool } from "@/api/types";
+import { dailyEarnings } from "@/lib/earnings";
+import { currentPrice, formatPrice } from "@/lib/fiat";
 import { calculator } from "@/lib/messages";
 import { formatBasisPoints, formatScaled } from "@/lib/number";
 import { PageTitle } from "@/ui/page-title";
-import { Loaded, Panel } from "@/ui/panel";
+import { Empty, Loaded, Panel } from "@/ui/panel";
 import { useNow } from "@/ui/when";
 import { EarningsTable } from "./earnings-table";
 import { CalculatorForm } from "./form";
@@ -13,31 +14,46 @@ import { useInputs } from "./inputs";
 
 export default function CalculatorPage() {
   const pool = useQuery(poolQuery);
+  const network = useQuery(networkQuery);
+  const skeleton = <span className="skeleton h-96 w-full rounded-[10px]" />;
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={calculator.title} intro={calculator.intro} />
-      <Loaded query={pool} skeleton={<span className="skeleton h-[34rem] w-full rounded-[10px]" />}>
-        {(data) => <Calculator pool={data} />}
+      <Loaded query={pool} skeleton={skeleton}>
+        {(data) => (
+          <Loaded query={network} skeleton={skeleton}>
+            {(chain) => <Calculator pool={data} network={chain} />}
+          </Loaded>
+        )}
       </Loaded>
     </div>
   );
 }
 
-function Calculator({ pool }: { pool: Pool }) {
-  const inputs = useInputs(pool);
+function Calculator({ pool, network }: { pool: Pool; network: Network }) {
+  const inputs = useInputs(pool, network);
   const price = currentPrice(pool.price, useNow());
+  const { hashrate, fee, fields } = inputs;
+  const daily = hashrate === null ? null : dailyEarnings(hashrate, network, fee);
   return (
     <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1fr_1.9fr]">
       <Panel>
         <CalculatorForm inputs={inputs} currency={price?.currency} />
       </Panel>
-      <EarningsTable
-        rows={inputs.rows}
-        scheme={inputs.fields.scheme}
-        assumes={calculator.assumes(formatScaled(inputs.difficulty), formatBasisPoints(inputs.fee))}
-        powerCost={inputs.powerCost}
-        price={price}
-      />
+      {daily === null ? (
+        <Panel>
+          <Empty title={hashrate === null ? calculator.badNumber : calculator.noReward} />
+        </Panel>
+      ) : (
+        <div className="flex min-w-0 flex-col gap-4">
+          <EarningsTable daily={daily} powerCost={inputs.powerCost} price={price} />
+          <p className="text-sm text-muted">
+            {fields.scheme === "solo" && calculator.solo}{" "}
+            {calculator.assumes(formatScaled(network.difficulty), formatBasisPoints(fee))}{" "}
+            {price && calculator.coinPrice(formatPrice(price))}
+          </p>
+        </div>
+      )}
     </div>
   );
 }

@@ -1,79 +1,68 @@
 import { useQuery } from "@tanstack/react-query";
 import { networkQuery } from "@/api/queries";
 import type { Network, Pool } from "@/api/types";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
-import { home, schemes } from "@/lib/messages";
-import {
-  formatBasisPoints,
-  formatCount,
-  formatPercent,
-  formatScaled,
-  hashrate,
-} from "@/lib/number";
-import { formatDuration } from "@/lib/time";
-import { refusedOf } from "@/lib/worker";
+import { dailyEarnings } from "@/lib/earnings";
+import { currentPrice, formatPrice } from "@/lib/fiat";
+import { home } from "@/lib/messages";
+import { formatCount, formatPercent, hashrate, toNumber } from "@/lib/number";
+import { Fiat } from "@/ui/pool/fiat";
 import { StatSheet, type StatValue } from "@/ui/stat";
+import { useNow, When } from "@/ui/when";
 
-/** The pool and the network it mines on, in eight numbers. */
+/** Always six figures, so that the columns do not move when the data arrives. */
 export function PoolStats({ pool }: { pool: Pool | undefined }) {
-  const { data: network } = useQuery(networkQuery);
-  return <StatSheet stats={[...networkStats(network), ...poolStats(pool)]} />;
+  const { data: network, isPending } = useQuery(networkQuery);
+  const price = currentPrice(pool?.price, useNow());
+  const { stats } = home;
+  const rate = pool && hashrate(pool.hashrate);
+  const whole = toNumber(network?.hashrate);
+  const paid = pool && BigInt(pool.accounts.paid_atomic) + BigInt(pool.accounts.sold_atomic);
+  const { value, unit } = hashrate(whole);
+  return (
+    <StatSheet
+      stats={[
+        {
+          label: stats.hashrate,
+          value: rate?.value,
+          unit: rate?.unit,
+          note: pool && whole ? stats.share(formatPercent(Math.min(1, pool.hashrate / whole))) : "",
+        },
+        {
+          label: stats.miners,
+          value: pool && formatCount(pool.active.miners),
+          note: pool ? stats.workersNote(pool.active.workers) : "",
+        },
+        {
+          label: stats.lastBlock,
+          value: pool && <When at_ms={pool.last_block_found_at_ms} />,
+          note: pool ? stats.found(formatCount(pool.totals.blocks)) : "",
+        },
+        {
+          label: stats.paid,
+          value: pool && formatShortAmount(paid),
+          unit: coin.symbol,
+          note: <Fiat atomic={paid} price={price} />,
+        },
+        price
+          ? { label: stats.price, value: formatPrice(price), note: stats.perCoin }
+          : { label: stats.network, value: isPending ? undefined : value, unit, note: "" },
+        earningsStat(isPending ? undefined : pool, network),
+      ]}
+    />
+  );
 }
 
-function networkStats(network: Network | undefined): StatValue[] {
-  const { stats } = home;
-  const rate = network && hashrate(network.hashrate);
-  return [
-    { label: stats.networkHashrate, value: rate?.value, unit: rate?.unit, note: "" },
-    {
-      label: stats.difficulty,
-      value: network && formatScaled(network.difficulty),
-      note: network ? stats.every(formatDuration(network.block_time_ms)) : "",
-    },
-    {
-      label: stats.height,
-      value: network && formatCount(network.height),
-      note: network ? stats.stable(formatCount(network.stable_height)) : "",
-    },
-    {
-      label: stats.reward,
-      value: network && formatAmount(network.next_reward_atomic, { digits: 4 }),
-      unit: coin.symbol,
-      note: stats.rewardNote,
-    },
-  ];
-}
-
-function poolStats(pool: Pool | undefined): StatValue[] {
-  const { stats } = home;
-  const settings = pool?.settings;
-  const scheme = settings?.schemes.find((offered) => offered.is_default);
-  const others = (settings?.schemes.length ?? 1) - 1;
-  const refused = pool && refusedOf(pool.totals.shares, pool.totals.rejects);
-  return [
-    {
-      label: stats.miners,
-      value: pool && formatCount(pool.active.miners),
-      note: pool ? stats.workersNote(pool.active.workers) : "",
-    },
-    {
-      label: stats.shares,
-      value: pool && formatScaled(pool.totals.shares),
-      note: refused ? stats.refused(formatPercent(refused.part)) : "",
-    },
-    {
-      label: stats.fee,
-      value: pool && (scheme ? formatBasisPoints(scheme.fee_bps) : "–"),
-      note: scheme
-        ? `${schemes.names[scheme.name] ?? scheme.name}${others > 0 ? stats.others(others) : ""}`
-        : "",
-    },
-    {
-      label: stats.minimum,
-      value: pool && formatAmount(settings?.payout_threshold_atomic),
-      unit: coin.symbol,
-      note: settings ? stats.interval(formatDuration(settings.payout_interval_ms)) : "",
-    },
-  ];
+/** A unit that is more than a thousandth of the network would itself change the difficulty. */
+function earningsStat(pool: Pool | undefined, network: Network | undefined): StatValue {
+  const [rate, unit] = (toNumber(network?.hashrate) ?? 0) >= 1e6 ? [1e3, "kH/s"] : [1, "H/s"];
+  const fee_bps = pool?.settings?.schemes.find(({ is_default }) => is_default)?.fee_bps;
+  const atomic = network && fee_bps !== undefined ? dailyEarnings(rate, network, fee_bps) : null;
+  return {
+    label: home.stats.earnings,
+    value: pool && formatShortAmount(atomic),
+    unit: coin.symbol,
+    note: pool ? home.stats.perRate(unit) : "",
+  };
 }

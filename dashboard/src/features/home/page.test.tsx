@@ -1,0 +1,81 @@
+import { screen, waitFor, within } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
+import type { Pool, PoolSettings } from "@/api/types";
+import { home } from "@/lib/messages";
+import { DOZEN, openSite } from "@/testing/coins";
+import { recorded } from "@/testing/recorded";
+import type { Answers } from "@/testing/render";
+
+afterEach(() => vi.unstubAllGlobals());
+
+const POOL = recorded("/api/v1/pool");
+const PRICE = { currency: "USD", price_nano: "50000000", expires_at_ms: 9e15, set_at_ms: 0 };
+const PPLNS = { name: "pplns", fee_bps: 100, is_default: true } as const;
+
+function open(change: Partial<Pool>, settings: Partial<PoolSettings> = {}, more: Answers = {}) {
+  const pool = {
+    ...POOL,
+    ...change,
+    settings: { ...POOL.settings, schemes: [PPLNS], ...settings },
+  };
+  return openSite("/", [DOZEN], {
+    "/api/v1/pool": pool,
+    "/api/v1/pool/series": 404,
+    "/api/v1/blocks": recorded("/api/v1/blocks"),
+    ...more,
+  });
+}
+
+const figure = (label: string) => screen.getByText(label).closest("div")?.textContent;
+
+test("the terms cover every scheme's fee, and name PayPal only if the pool has a gateway", async () => {
+  const schemes = [PPLNS, { name: "solo", fee_bps: 250, is_default: false } as const];
+  await open({}, { schemes, payout_threshold_atomic: "50000000", has_gateways: false });
+  await screen.findByText("1% to 2.5% fee · PPLNS, Solo · Payouts from 0.50 XEL · No registration");
+});
+
+test("the figures include the price, PayPal payments and the earnings after the fee", async () => {
+  const accounts = { ...POOL.accounts, paid_atomic: "10000000000", sold_atomic: "2500000000" };
+  const network = {
+    hashrate: "2000000",
+    difficulty: "8640000",
+    next_reward_atomic: "1000000000",
+    average_fees_atomic: "0",
+  };
+  await open({ accounts, price: PRICE, hashrate: 500_000 }, {}, { "/api/v1/network": network });
+  await screen.findByText("per kH/s");
+  expect(figure(home.stats.earnings)).toContain("99.00XEL");
+  expect(figure(home.stats.hashrate)).toContain("25% of the network");
+  expect(figure(home.stats.paid)).toContain("125.00XEL≈ $6.25");
+  expect(figure(home.stats.price)).toContain("$0.05");
+});
+
+test("the address is that of a serving node, on a port with the default scheme", async () => {
+  const port = (port: number, default_scheme: string | null = null) => {
+    return { protocol: "stratum", host: "pool.example", port, encryption: "both", default_scheme };
+  };
+  const nodes = [
+    { id: 1, api_url: null, serving: false, endpoints: [port(1)] },
+    { id: 2, api_url: null, serving: true, endpoints: [port(2, "solo"), port(3)] },
+  ];
+  await open({}, {}, { "/api/v1/connect": { nodes, links: {} } });
+  const address = within(await screen.findByRole("region", { name: home.connect.title }));
+  expect((await address.findByRole("code")).textContent).toBe("pool.example:3");
+  expect(address.queryByText(/TLS/)).toBeNull();
+});
+
+test("another coin's card has that coin's figures", async () => {
+  const settings = { schemes: [{ ...PPLNS, fee_bps: 50 }] };
+  await open({}, {}, { "/api/v1/coins/dozen/pool": { hashrate: 12, price: PRICE, settings } });
+  const card = await screen.findByRole("link", { name: /^Dozen.*12\sH\/s · 0\.5% fee · \$0\.05$/ });
+  expect(card.getAttribute("href")).toBe("/coins/dozen/");
+});
+
+test("a block fills up with its confirmations, and links to its page", async () => {
+  const block = { ...recorded("/api/v1/blocks/{hash}"), status: "maturing", height: 100 };
+  const node = { ...POOL.node, stability_heights: 24, template: { height: 107 } } as Pool["node"];
+  await open({ node }, {}, { "/api/v1/blocks": { items: [block] } });
+  const tile = await screen.findByRole("link", { name: /^100.*Confirming/ });
+  await waitFor(() => expect(tile.querySelector("span")?.style.height).toBe("25%"));
+  expect(tile.getAttribute("href")).toBe(`/blocks/${block.hash}`);
+});
