@@ -15,6 +15,7 @@ export function firstShareTests(world) {
       await page.goto(`${world.pool.api(1)}/start`);
       await settled(page);
       await page.getByLabel("Your XELIS address").fill(NEWCOMER);
+      await page.getByText("Advanced", { exact: true }).click();
       await page.getByLabel("Worker name").fill(WORKER);
       await page.getByText("Waiting for your first share").waitFor();
       const line = await page.locator("code", { hasText: NEWCOMER }).textContent();

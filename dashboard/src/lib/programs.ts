@@ -35,6 +35,8 @@ export function endpointsOf<E extends OfferedEndpoint>(
   });
 }
 
+export type Device = "cpu" | "gpu";
+
 export type Login = {
   address: string;
   worker: string;
@@ -44,13 +46,15 @@ export type Login = {
   scheme: string | null;
   /** A referral code, which applies at a new address's first share. */
   referral?: string | null;
+  /** Restricts a miner that can use both. */
+  device?: Device;
 };
 
 export type Program = {
   id: string;
   name: string;
   /** What it mines with. */
-  device: "cpu" | "gpu" | "both";
+  device: Device | "both";
   protocol: Endpoint["protocol"];
   /** Whether it can speak TLS. */
   hasTls: boolean;

@@ -45,7 +45,7 @@ test("SRBMiner gets backup pools separated by commas, unless they could lose the
 });
 
 test("a node without a port for a program has none for it", () => {
-  const [tnn] = PROGRAMS;
+  const tnn = PROGRAMS.find(({ id }) => id === "tnn");
   if (!tnn) throw new Error("there is no program");
   expect(endpointFor(tnn, [at({ is_tls: true }), at({ port: 1 })])?.port).toBe(1);
   expect(endpointFor(tnn, [at({ is_tls: true }), at({ protocol: "getwork" })])).toBeNull();

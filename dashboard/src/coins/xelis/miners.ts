@@ -31,17 +31,6 @@ function srbminerPools(endpoint: Endpoint, login: Login, backups: readonly Endpo
 
 const COMMANDS: readonly Program[] = [
   {
-    id: "tnn",
-    name: "tnn-miner",
-    device: "cpu",
-    protocol: "stratum",
-    hasTls: false,
-    url: "https://gitlab.com/Tritonn204/tnn-miner",
-    command: (endpoint, login) =>
-      `tnn-miner --xel --stratum --daemon-address ${endpoint.host} --port ${endpoint.port} ` +
-      `--wallet ${login.address} --worker-name ${login.worker}${optionalPassword(login)}`,
-  },
-  {
     id: "srbminer",
     name: "SRBMiner-MULTI",
     device: "both",
@@ -51,7 +40,19 @@ const COMMANDS: readonly Program[] = [
     command: (endpoint, login, backups) =>
       `SRBMiner-MULTI --algorithm xelishashv3 --pool ${srbminerPools(endpoint, login, backups)} ` +
       `--wallet ${login.address}.${login.worker} --password ${passwordOf(login)}` +
-      (endpoint.is_tls ? " --tls true" : ""),
+      (endpoint.is_tls ? " --tls true" : "") +
+      (login.device ? ` --disable-${login.device === "cpu" ? "gpu" : "cpu"}` : ""),
+  },
+  {
+    id: "tnn",
+    name: "tnn-miner",
+    device: "cpu",
+    protocol: "stratum",
+    hasTls: false,
+    url: "https://gitlab.com/Tritonn204/tnn-miner",
+    command: (endpoint, login) =>
+      `tnn-miner --xel --stratum --daemon-address ${endpoint.host} --port ${endpoint.port} ` +
+      `--wallet ${login.address} --worker-name ${login.worker}${optionalPassword(login)}`,
   },
   {
     id: "rigel",

@@ -10,7 +10,7 @@ async function commandAt(default_scheme: string | null) {
   const login = { address: "xel:abc", worker: "rig1", difficulty: null, scheme: null };
   renderPage(
     <CommandPanel
-      program={PROGRAMS[0]}
+      program={PROGRAMS.find(({ id }) => id === "tnn")}
       nodes={[node]}
       node={node}
       login={login}

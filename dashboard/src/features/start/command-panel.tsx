@@ -56,6 +56,7 @@ export function CommandPanel({
   const sheet = endpoint && program?.hiveOs?.sheet(endpoint, { ...login, scheme }, backups);
   return (
     <Panel
+      className="panel-primary"
       title={isHiveOs ? hiveos.title : start.command.title}
       actions={
         program?.url && (

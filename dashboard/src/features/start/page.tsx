@@ -10,8 +10,8 @@ import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
 import { PageTitle } from "@/ui/page-title";
 import { Panel } from "@/ui/panel";
-import { EndpointsPanel } from "@/ui/pool/endpoints-panel";
 import { CommandPanel } from "./command-panel";
+import { EndpointsPanel } from "./endpoints-panel";
 import { FirstShare } from "./first-share";
 import { useSetup } from "./setup";
 import { SetupForm } from "./setup-form";
@@ -39,7 +39,7 @@ export default function StartPage() {
           <SetupForm setup={setup} />
         </Panel>
         {/* The command's height depends on the nodes, and would push down what is below it. */}
-        {setup.connect.isPending || isChecking || !setup.program ? (
+        {setup.isLoading || isChecking ? (
           <span className="skeleton h-96 w-full" />
         ) : (
           <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
@@ -61,7 +61,7 @@ export default function StartPage() {
           </div>
         )}
       </div>
-      <EndpointsPanel query={setup.connect} />
+      {!setup.isLoading && !isChecking && <EndpointsPanel query={setup.connect} />}
     </div>
   );
 }

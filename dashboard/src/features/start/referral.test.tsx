@@ -11,7 +11,7 @@ vi.mock("@tanstack/react-router", async (original) => ({
   getRouteApi: () => ({ useSearch: () => ({}) }),
 }));
 vi.mock("@/api/links", () => ({ useLinks: () => ({ prefix: "xel" }) }));
-vi.mock("@/ui/pool/endpoints-panel", () => ({ EndpointsPanel: () => null }));
+vi.mock("./endpoints-panel", () => ({ EndpointsPanel: () => null }));
 
 afterEach(() => vi.unstubAllGlobals());
 

@@ -2,13 +2,15 @@ import { ExternalLink } from "lucide-react";
 import { adapter, prefixOf } from "@/lib/coin";
 import { schemes, start } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
+import { Disclosure } from "@/ui/disclosure";
 import { SelectField, TextField } from "@/ui/field";
 import { ForeignAddressLink } from "@/ui/pool/foreign-address";
+import { Segmented } from "@/ui/segmented";
 import type { Setup } from "./setup";
 
 /** Who mines, with what, and where to. */
 export function SetupForm({ setup }: { setup: Setup }) {
-  const { fields, change, errors, nodes, foreign } = setup;
+  const { fields, change, errors, foreign } = setup;
   return (
     <form className="flex flex-col gap-4" onSubmit={(event) => event.preventDefault()}>
       <TextField
@@ -39,6 +41,35 @@ export function SetupForm({ setup }: { setup: Setup }) {
           {start.getWallet} <ExternalLink size={13} aria-hidden />
         </a>
       )}
+      {!setup.isLoading && (
+        <>
+          {setup.devices.length > 1 && (
+            <div className="flex items-center justify-between gap-3">
+              <span aria-hidden className="text-sm font-medium">
+                {start.device}
+              </span>
+              <Segmented
+                label={start.device}
+                value={setup.device}
+                options={setup.devices.map((device) => [device, device.toUpperCase()] as const)}
+                onChange={(device) => change({ device, programId: null })}
+              />
+            </div>
+          )}
+          <Disclosure title={start.advanced}>
+            <Advanced setup={setup} />
+          </Disclosure>
+          {setup.hasGateways && <p className="text-sm text-muted">{start.fiat}</p>}
+        </>
+      )}
+    </form>
+  );
+}
+
+function Advanced({ setup }: { setup: Setup }) {
+  const { fields, change, errors, nodes } = setup;
+  return (
+    <div className="flex flex-col gap-4">
       <TextField
         label={start.worker}
         hint={start.workerHint}
@@ -55,7 +86,7 @@ export function SetupForm({ setup }: { setup: Setup }) {
       >
         {setup.programs.map((program) => (
           <option key={program.id} value={program.id}>
-            {program.name} · {start.devices[program.device]}
+            {program.name}
           </option>
         ))}
       </SelectField>
@@ -71,7 +102,7 @@ export function SetupForm({ setup }: { setup: Setup }) {
         ))}
       </SelectField>
       <Options setup={setup} />
-    </form>
+    </div>
   );
 }
 

@@ -9,15 +9,17 @@ import { checkAddress } from "@/lib/address";
 import { useCoinPart } from "@/lib/coin-part";
 import { useForeignAddress } from "@/lib/foreign-address";
 import { start } from "@/lib/messages";
-import { isWorkerName, type Login } from "@/lib/programs";
+import { type Device, endpointFor, endpointsOf, isWorkerName, type Login } from "@/lib/programs";
 import { trimmed, typedWhole } from "@/lib/typed";
 
 const DIFFICULTY = /^[1-9]\d{0,11}$/;
 const WORKER = "rig1";
+const DEVICES = ["cpu", "gpu"] as const;
 
 export type Fields = {
   address: string;
   worker: string;
+  device: Device;
   /** null is the first program. */
   programId: string | null;
   /** null is the first node. */
@@ -31,6 +33,8 @@ export function useSetup(address: string) {
   const [fields, setFields] = useState<Fields>({
     address,
     worker: WORKER,
+    // A wrong GPU command fails at once, whereas a wrong CPU command would silently earn less.
+    device: "gpu",
     programId: null,
     nodeId: null,
     difficulty: "",
@@ -41,14 +45,22 @@ export function useSetup(address: string) {
   const { prefix } = useLinks();
   const check = checkAddress(fields.address, prefix);
   const foreign = useForeignAddress(fields.address, useCoins());
-  const programs = useCoinPart("miners")?.programs ?? [];
+  const miners = useCoinPart("miners");
   const nodes = connect.data?.nodes ?? [];
+  const endpoints = nodes.flatMap((node) => endpointsOf(node, location.hostname));
+  const served = miners?.programs.filter((program) => endpointFor(program, endpoints)) ?? [];
+  const runningOn = (wanted: Device) =>
+    served.filter(({ device }) => device === wanted || device === "both");
+  const devices = DEVICES.filter((device) => runningOn(device).length > 0);
+  const device = devices.includes(fields.device) ? fields.device : (devices[0] ?? fields.device);
+  const programs = runningOn(device);
   const hasWorker = isWorkerName(fields.worker);
   const difficulty = typedWhole(fields.difficulty) ?? "";
   const hasDifficulty = DIFFICULTY.test(difficulty);
   const login: Omit<Login, "address"> & { address: string | null } = {
     address: check.ok ? check.address : null,
     worker: hasWorker ? fields.worker : WORKER,
+    device,
     difficulty: hasDifficulty ? Number(difficulty) : null,
     scheme: fields.scheme === "" ? null : fields.scheme,
   };
@@ -64,6 +76,10 @@ export function useSetup(address: string) {
     prefix,
     foreign,
     connect,
+    isLoading: connect.isPending || pool.isPending || !miners,
+    hasGateways: pool.data?.settings?.has_gateways ?? false,
+    devices,
+    device,
     nodes,
     node: nodes.find((node) => node.id === fields.nodeId) ?? nodes[0],
     programs,

@@ -4,13 +4,6 @@ export const start = {
   title: "Start mining",
   intro:
     "No registration is required. Enter your address, copy the command, and watch for your first share below.",
-  steps: {
-    address: "Address",
-    worker: "Worker name",
-    program: "Miner",
-    node: "Node",
-    system: "System",
-  },
   form: "Miner setup",
   get address() {
     return `Your ${coin.display_name} address`;
@@ -25,8 +18,10 @@ export const start = {
   workerHint: "Choose any name to identify this rig.",
   badWorker: "Use up to 32 letters, digits, dashes or underscores.",
   program: "Mining software",
-  devices: { cpu: "CPU", gpu: "GPU", both: "CPU and GPU" },
-  node: "Primary node",
+  device: "Mine with",
+  advanced: "Advanced",
+  fiat: "To be paid by PayPal or Stripe instead, add your address to an account after your first share.",
+  node: "Region",
   anyNode: (id: number) => `Node ${id}`,
   difficulty: "Fixed difficulty",
   difficultyHint: "Leave empty for automatic (recommended).",
@@ -45,17 +40,17 @@ export const start = {
     systems:
       "On Linux, prefix the command with ./ if the miner is in the current directory. On Windows, save the command as a .bat file in the miner’s directory.",
   },
-  notOffered: "This node has no port that this miner supports. Choose another miner or node.",
+  notOffered:
+    "This region has no port that this miner supports. Choose another miner or region under Advanced.",
   endpoints: {
     title: "Connection details",
-    intro: "You can mine on any node. Use the closest one, and add another as a backup.",
+    intro: "Use the closest region, and add another as a backup.",
     introSingleNode: "Use the address whose protocol your miner supports.",
     columns: {
-      node: "Node",
+      node: "Region",
       protocol: "Protocol",
       address: "Address",
       difficulty: "Starting difficulty",
-      scheme: "Scheme",
     },
     tls: "TLS",
     copy: "Copy address",

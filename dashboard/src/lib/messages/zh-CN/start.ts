@@ -5,13 +5,6 @@ import type * as english from "../start";
 export const start = {
   title: "开始挖矿",
   intro: "无需注册。输入地址，复制命令，然后在下方等待您的首个份额。",
-  steps: {
-    address: "地址",
-    worker: "矿机名称",
-    program: "挖矿软件",
-    node: "节点",
-    system: "系统",
-  },
   form: "挖矿配置",
   get address() {
     return `您的 ${coin.display_name} 地址`;
@@ -26,8 +19,10 @@ export const start = {
   workerHint: "任取一个名称，用于识别这台矿机。",
   badWorker: "最多 32 个英文字母、数字、连字符或下划线。",
   program: "挖矿软件",
-  devices: { cpu: "CPU", gpu: "GPU", both: "CPU 和 GPU" },
-  node: "首选节点",
+  device: "挖矿设备",
+  advanced: "高级选项",
+  fiat: "如需改用 PayPal 或 Stripe 收款，请在提交首个份额后将地址添加到账户。",
+  node: "地区",
   anyNode: (id) => `节点 ${id}`,
   difficulty: "固定难度",
   difficultyHint: "留空则自动调整（推荐）。",
@@ -45,17 +40,16 @@ export const start = {
     systems:
       "在 Linux 上，如果挖矿软件位于当前目录，请在命令前加上 ./。在 Windows 上，请将命令保存为 .bat 文件，放在挖矿软件的目录中。",
   },
-  notOffered: "此节点没有该挖矿软件支持的端口。请选择其他软件或节点。",
+  notOffered: "此地区没有该挖矿软件支持的端口。请在“高级选项”中选择其他软件或地区。",
   endpoints: {
     title: "连接信息",
-    intro: "您可以在任意节点上挖矿。请使用最近的节点，并另加一个作为备用。",
+    intro: "请使用最近的地区，并另加一个作为备用。",
     introSingleNode: "请使用挖矿软件所支持协议的地址。",
     columns: {
-      node: "节点",
+      node: "地区",
       protocol: "协议",
       address: "地址",
       difficulty: "初始难度",
-      scheme: "模式",
     },
     tls: "TLS",
     copy: "复制地址",

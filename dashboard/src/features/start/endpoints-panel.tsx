@@ -4,10 +4,10 @@ import { adapter } from "@/lib/coin";
 import { schemes, start } from "@/lib/messages";
 import { formatScaled } from "@/lib/number";
 import { endpointsOf, hostPort } from "@/lib/programs";
-import { Tag } from "../badge";
-import { CopyButton } from "../copy";
-import { Empty, Loaded, Panel, RowsSkeleton } from "../panel";
-import { TableHead } from "../table-head";
+import { Tag } from "@/ui/badge";
+import { CopyButton } from "@/ui/copy";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { TableHead } from "@/ui/table-head";
 
 /** Every port of every node, with what it begins with. */
 export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
@@ -20,21 +20,20 @@ export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
       }
       flush
     >
-      <Loaded query={query} skeleton={<RowsSkeleton rows={3} />}>
+      <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ nodes }) => {
           const rows = nodes.flatMap((node) =>
             endpointsOf(node, location.hostname).map((endpoint) => ({ node, endpoint })),
           );
           if (rows.length === 0) return <Empty title={start.endpoints.none} />;
           return (
-            <table className="table">
+            <table className="table table-brief">
               <TableHead
                 columns={[
                   { name: columns.node },
                   { name: columns.protocol },
                   { name: columns.address },
                   { name: columns.difficulty, isNumber: true },
-                  { name: columns.scheme, isNumber: true },
                 ]}
               />
               <tbody>
@@ -42,18 +41,23 @@ export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
                   <tr
                     key={`${node.id} ${endpoint.protocol} ${hostPort(endpoint)} ${endpoint.is_tls}`}
                   >
-                    <td data-label={columns.node} data-headline>
+                    <td className="font-medium">
                       {[node.name ?? start.anyNode(node.id), node.region]
                         .filter(Boolean)
                         .join(", ")}
                     </td>
-                    <td data-label={columns.protocol}>
+                    <td>
                       <span className="inline-flex items-center gap-2">
                         {adapter.protocols[endpoint.protocol] ?? endpoint.protocol}
                         {endpoint.is_tls && <Tag>{start.endpoints.tls}</Tag>}
+                        {endpoint.default_scheme && (
+                          <Tag>
+                            {schemes.names[endpoint.default_scheme] ?? endpoint.default_scheme}
+                          </Tag>
+                        )}
                       </span>
                     </td>
-                    <td data-label={columns.address}>
+                    <td className="col-span-2">
                       <span
                         translate="no"
                         className="inline-flex items-center gap-1 font-mono text-[0.88rem]"
@@ -62,13 +66,8 @@ export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
                         <CopyButton text={hostPort(endpoint)} label={start.endpoints.copy} />
                       </span>
                     </td>
-                    <td data-label={columns.difficulty} data-align="right">
+                    <td data-detail data-align="right">
                       {formatScaled(endpoint.starting_difficulty)}
-                    </td>
-                    <td data-label={columns.scheme} data-align="right">
-                      {endpoint.default_scheme
-                        ? (schemes.names[endpoint.default_scheme] ?? endpoint.default_scheme)
-                        : "–"}
                     </td>
                   </tr>
                 ))}
