@@ -1,0 +1,76 @@
+// What a visitor comes for: the pool's address on the first screen, and a reward that can be verified.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { settled } from "./browser.mjs";
+import { look } from "./look.mjs";
+import { visit } from "./person.mjs";
+import { json } from "./pool.mjs";
+
+const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
+
+export function publicTests(world) {
+  for (const [view, size] of Object.entries(SCREENS)) {
+    test(`Home shows the pool's address without scrolling at ${size.width} x ${size.height}`, () =>
+      visit(world, (page) => seeAddress(page, world, size), { view }));
+  }
+  test("a real block's row matches what the ledger credited, and a tampered one does not", () =>
+    visit(world, verifyBlock));
+}
+
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+
+async function seeAddress(page, { pool }, size) {
+  await page.setViewportSize(size);
+  await page.goto(pool.api(1));
+  await settled(page);
+  const address = region(page, "Pool address").locator("code");
+  const text = await address.textContent();
+  assert.ok([1, 2, 3].map(pool.stratum).includes(text), `${text} is no node's address`);
+  assert.ok(await address.evaluate(isUncovered), "the address is not on the first screen");
+}
+
+/** Runs in the page. Being inside the viewport is not enough: a phone's bottom bar covers a part. */
+function isUncovered(element) {
+  const { left, right, top, bottom } = element.getBoundingClientRect();
+  const corners = [
+    document.elementFromPoint(left + 1, top + 1),
+    document.elementFromPoint(right - 1, bottom - 1),
+  ];
+  return scrollY === 0 && corners.every((corner) => element.contains(corner));
+}
+
+/** A statement line of a block: the amount that the ledger credited, which the proof does not read. */
+async function creditedLine({ pool }) {
+  const find = async () => {
+    const statement = await json(`${pool.api(1)}/api/v1/miners/${ALICE}/statement?limit=100`);
+    return statement?.items.find(({ block_hash, own_amounts }) => block_hash && own_amounts.mature);
+  };
+  const found = await find();
+  if (found) return found;
+  return pool.withEasyBlocks(() => pool.untilStable("a credited block", find));
+}
+
+async function verifyBlock(page, world) {
+  const { block_hash, own_amounts } = await creditedLine(world);
+  await page.goto(`${world.pool.api(1)}/blocks?state=settled`);
+  await page.locator(`main a[href="/blocks/${block_hash}"]`).click();
+  const own = region(page, "Your reward");
+  await own.getByLabel("Miner address").fill(ALICE);
+  await own.getByRole("button", { name: "Verify" }).click();
+  await own.getByText("Matches", { exact: true }).waitFor();
+  await own.getByText("Show the calculation").click();
+  const computed = await own.locator("dt:text('Computed in your browser') + dd").innerText();
+  assert.match(computed, /\.\d{8} XEL$/);
+  assert.equal(BigInt(computed.replace(/\D/g, "")), BigInt(own_amounts.mature));
+  await look(page, "block");
+
+  await page.route("**/proof?*", async (route) => {
+    const proof = await json(route.request().url());
+    for (const part of proof.items) part.amount_atomic = String(BigInt(part.amount_atomic) - 1n);
+    await route.fulfill({ json: proof });
+  });
+  await page.reload();
+  await own.getByText("Does not match", { exact: true }).waitFor();
+  await look(page, "block_mismatch");
+}
