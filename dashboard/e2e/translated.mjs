@@ -61,7 +61,7 @@ export function translationTests(world) {
       await settled(page);
       await page.evaluate(translate);
       await isAlive();
-      for (const path of ["/blocks", "/payouts", "/status"]) {
+      for (const path of ["/blocks", "/payouts"]) {
         await page.locator(`header a[href="${path}"]`).first().click();
         await settled(page);
         await isAlive();

@@ -30,11 +30,6 @@ export const latenessQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/lateness`, { signal })),
 });
 
-export const reserveQuery = queryOptions({
-  queryKey: ["reserve"],
-  queryFn: ({ signal }) => dataOf(client.GET(`${V1}/reserve`, { signal })),
-});
-
 export const feesQuery = queryOptions({
   queryKey: ["network", "fees"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/network/fees`, { signal })),
@@ -134,13 +129,6 @@ export const incidentsQuery = infiniteQueryOptions({
   },
   getNextPageParam: (page) => page.next_before ?? null,
 });
-
-export const payoutQuery = (id: number) =>
-  queryOptions({
-    queryKey: ["payouts", id],
-    queryFn: ({ signal }) =>
-      dataOf(client.GET(`${V1}/payouts/{id}`, { params: { path: { id } }, signal })),
-  });
 
 export const minerQuery = (address: string) =>
   queryOptions({

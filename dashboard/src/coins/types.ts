@@ -30,8 +30,6 @@ export type Adapter = {
 export type CoinWords = {
   problems: Record<string, string>;
   maturing: string;
-  /** The introduction of the payouts page. */
-  payouts: string;
   paidTwice: string;
   paidTwiceOnOneNode: string;
   /** Follows the explanation of the minimum payout. */
@@ -41,7 +39,7 @@ export type CoinWords = {
 };
 
 export type Miners = {
-  /** The first is the default. */
+  /** The first that suits the hardware is the default. */
   programs: readonly Program[];
   /** How a miner without a password option sends a mining token. */
   tokenAsWorker?: {

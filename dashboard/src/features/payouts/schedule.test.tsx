@@ -1,7 +1,9 @@
-import { render } from "@testing-library/react";
-import { expect, test } from "vitest";
+import { act, render } from "@testing-library/react";
+import { afterEach, expect, test, vi } from "vitest";
 import type { Pool } from "@/api/types";
-import { Schedule } from "./schedule";
+import { Schedule, Totals } from "./schedule";
+
+afterEach(() => vi.useRealTimers());
 
 const first = { transfer_atomic: "150000000" };
 const second = { transfer_atomic: "225000000" };
@@ -18,4 +20,23 @@ test("the amount in progress is that of all open payouts", () => {
 
 test("an older node's only open payout is shown", () => {
   expect(textOf({ open: first })).toContain("1.5");
+});
+
+test("the next payout is never in the past", () => {
+  vi.useFakeTimers({ now: 0 });
+  const payouts = { next_earliest_at_ms: 5_000, queue: { amount_atomic: "0", miners: 0 } };
+  const { container } = render(<Schedule pool={{ payouts } as Pool} />);
+  expect(container.textContent).toContain("in 5 sec");
+  act(() => vi.advanceTimersByTime(8_000));
+  expect(container.textContent).toContain("Earliest next payoutnow");
+});
+
+test("the paid total includes payments in a currency", () => {
+  const accounts = {
+    paid_atomic: "10000000000",
+    sold_atomic: "2500000000",
+    liabilities_atomic: "0",
+  };
+  const { container } = render(<Totals pool={{ accounts } as Pool} />);
+  expect(container.textContent).toBe("The pool has paid miners 125.00 XEL and owes them 0.00 XEL.");
 });

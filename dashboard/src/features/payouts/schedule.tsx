@@ -1,17 +1,17 @@
 import type { Pool } from "@/api/types";
-import { formatAmount } from "@/lib/amount";
+import { formatAmount, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages";
 import { formatDuration } from "@/lib/time";
 import { StatSheet } from "@/ui/stat";
-import { When } from "@/ui/when";
+import { useNow, When } from "@/ui/when";
 
 /** When payouts happen and from which balance on. */
 export function Schedule({ pool }: { pool: Pool | undefined }) {
   const { schedule } = payouts;
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
-  const isDue = !next || next <= (pool?.node.now_ms ?? 0);
+  const isDue = useNow() >= (next ?? 0);
   // An older node reports only the oldest open payout.
   const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
   const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);
@@ -31,16 +31,27 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
         { label: schedule.next, value: pool && (isDue ? schedule.now : <When at_ms={next} />) },
         {
           label: schedule.open,
-          value: pool && (open.length > 0 ? formatAmount(sending, { digits: 4 }) : schedule.none),
+          value: pool && (open.length > 0 ? formatShortAmount(sending) : schedule.none),
           unit: open.length > 0 ? coin.symbol : undefined,
         },
         {
           label: schedule.queue,
-          value: pool && formatAmount(pool.payouts.queue.amount_atomic, { digits: 4 }),
+          value: pool && formatShortAmount(pool.payouts.queue.amount_atomic),
           unit: coin.symbol,
           note: pool ? schedule.queueNote(pool.payouts.queue.miners) : "",
         },
       ]}
     />
+  );
+}
+
+/** What the pool has paid to miners, in coins or in a currency, and what it still owes them. */
+export function Totals({ pool }: { pool: Pool | undefined }) {
+  const accounts = pool?.accounts;
+  const paid = accounts && BigInt(accounts.paid_atomic) + BigInt(accounts.sold_atomic);
+  return (
+    <span className="block max-sm:min-h-[2lh]">
+      {payouts.totals(formatShortAmount(paid), formatShortAmount(accounts?.liabilities_atomic))}
+    </span>
   );
 }

@@ -21,7 +21,7 @@ export function incentiveSection(incentives: Incentives | undefined, hasAccounts
         {referral.terms(formatBasisPoints(commission_bps), lasts_days)}{" "}
         {words.binding(bind_within_days)}{" "}
         {hasAccounts && (
-          <Link to="/account/fees" className="link">
+          <Link to="/account/payouts" search={{ view: "fees" }} className="link">
             {words.toCode}
           </Link>
         )}

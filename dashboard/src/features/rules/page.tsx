@@ -141,6 +141,7 @@ function payQuestions(
 ): Question[] {
   const settings = pool?.settings;
   const window = toNumber(pool?.window.blocks_of_work_max);
+  const other = settings?.schemes.find(({ is_default }) => !is_default);
   const every = settings ? formatDuration(settings.payout_interval_ms) : "–";
   const minimum = rules.minimum(formatAmount(settings?.payout_threshold_atomic), every);
   const fee = rules.networkFee[settings?.network_fee_payer ?? ""] ?? "";
@@ -161,9 +162,12 @@ function payQuestions(
         ))}
       </ul>,
     ),
-    ask("choose", rules.choose),
-    ask("window", rules.window(window === null ? "–" : formatCount(window))),
+    ...(other ? [ask("choose", rules.choose(`scheme=${other.name}`))] : []),
+    ...(settings?.schemes.some(({ name }) => name === "pplns")
+      ? [ask("window", rules.window(formatCount(window)))]
+      : []),
     ask("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
+    ...(settings?.has_gateways ? [ask("fiat", rules.fiat)] : []),
     ask("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
     ask("proof", rules.proof),
   ];

@@ -13,18 +13,13 @@ import { pingQuery } from "./ping";
 export function NodesTable({ items }: { items: readonly PoolNode[] }) {
   const { nodeId } = useStore(connectionStore);
   const { columns } = status;
-  const right = { "data-align": "right" } as const;
   return (
-    <table className="table">
+    <table className="table table-brief">
       <TableHead
         columns={[
           { name: columns.node },
           { name: columns.state },
-          { name: columns.role },
-          { name: columns.height, isNumber: true },
-          { name: columns.applied, isNumber: true },
           { name: columns.since, isNumber: true },
-          { name: columns.connections, isNumber: true },
           { name: columns.rate, isNumber: true },
           { name: columns.ping, isNumber: true, hint: status.pingHint },
         ]}
@@ -32,40 +27,21 @@ export function NodesTable({ items }: { items: readonly PoolNode[] }) {
       <tbody>
         {items.map((node) => (
           <tr key={node.id}>
-            <td data-label={columns.node} data-headline>
+            <td>
               <span className="flex flex-wrap items-center gap-2">
                 <span className="font-semibold">{node.name ?? nameOf(node)}</span>
                 {node.region && <span className="text-[0.83rem] text-muted">{node.region}</span>}
                 {node.id === nodeId && <Tag>{status.thisNode}</Tag>}
               </span>
             </td>
-            <td data-label={columns.state}>
+            <td>
               <NodeState node={node} />
             </td>
-            <td data-label={columns.role}>{status.roles[node.role] ?? node.role}</td>
-            <td data-label={columns.height} {...right}>
-              {formatCount(node.daemon_height)}
+            <td data-detail data-align="right">
+              <Since at_ms={node.started_at_ms} />
             </td>
-            <td data-label={columns.applied} {...right}>
-              <span>
-                {formatCount(node.applied_index)}
-                {(node.lag ?? 0) > 0 && (
-                  <span className="block text-[0.83rem] text-warn">
-                    {status.behind(formatCount(node.lag))}
-                  </span>
-                )}
-              </span>
-            </td>
-            <td data-label={columns.since} {...right}>
-              {node.started_at_ms ? <Since at_ms={node.started_at_ms} /> : "–"}
-            </td>
-            <td data-label={columns.connections} {...right}>
-              {formatCount(node.connections)}
-            </td>
-            <td data-label={columns.rate} {...right}>
-              {formatHashrate(node.hashrate)}
-            </td>
-            <td data-label={columns.ping} {...right}>
+            <td data-align="right">{formatHashrate(node.hashrate)}</td>
+            <td data-align="right">
               <Ping node={node} />
             </td>
           </tr>

@@ -1,20 +1,16 @@
-import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { CircleAlert, CircleCheck, CircleX } from "lucide-react";
-import { connectQuery, incidentsQuery, nodesQuery } from "@/api/queries";
+import { nodesQuery } from "@/api/queries";
 import type { Nodes } from "@/api/types";
 import { status } from "@/lib/messages";
 import { cx } from "@/ui/cx";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel } from "@/ui/panel";
-import { EndpointsPanel } from "@/ui/pool/endpoints-panel";
 import { IncidentsPanel } from "./incidents-panel";
-import { NodePanel } from "./node-panel";
 import { NodesTable } from "./nodes-table";
 
 export default function StatusPage() {
   const nodes = useQuery(nodesQuery);
-  const connect = useQuery(connectQuery);
-  const incidents = useInfiniteQuery(incidentsQuery);
   return (
     <div className="flex min-h-dvh flex-col gap-5 max-sm:gap-4">
       <PageTitle title={status.title} intro={status.intro} />
@@ -27,9 +23,7 @@ export default function StatusPage() {
           </Loaded>
         </Panel>
       )}
-      {!nodes.isPending && <EndpointsPanel query={connect} />}
-      {!nodes.isPending && !connect.isPending && <IncidentsPanel />}
-      {!nodes.isPending && !connect.isPending && !incidents.isPending && <NodePanel />}
+      {!nodes.isPending && <IncidentsPanel />}
     </div>
   );
 }

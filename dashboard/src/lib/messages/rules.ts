@@ -21,6 +21,7 @@ export const rules = {
     choose: "How do I choose a reward scheme?",
     window: "What is the PPLNS window?",
     minimum: "When do I get paid?",
+    fiat: "Can I be paid by PayPal or Stripe?",
     orphan: "What happens to orphaned blocks?",
     proof: "Can I verify my rewards?",
     nodeDies: "What happens when a node fails?",
@@ -34,8 +35,8 @@ export const rules = {
     alerts: "How do I get an alert when a worker goes offline?",
     kept: "What data does the pool store about me?",
   },
-  choose:
-    "Set it in your miner’s password, for example scheme=solo or scheme=pps. It applies from the next share. If you do not choose a scheme, the pool’s default applies.",
+  choose: (option: string) =>
+    `Set it in your miner’s password, for example ${option}. It applies from the next share. If you do not choose a scheme, the pool’s default applies.`,
   window: (size: string) =>
     `PPLNS splits each block reward over the most recent work, up to the expected work of ${size} blocks. Until the window is full, the reward is split over the work that it contains. Each miner’s weight is fixed when the block is found, so pool hopping gives no advantage.`,
   minimum: (amount: string, every: string) =>
@@ -46,8 +47,9 @@ export const rules = {
   }),
   orphan: (heights: string) =>
     `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss. A block is marked as orphaned only when two daemons agree.`,
+  fiat: "Yes. Create an account, prove that you own your address, and open Payouts. It shows the methods that this pool offers, the exchange rate and the fees.",
   proof:
-    "Yes. Each block has a proof that lists the miners’ weights and rewards, and each miner has an itemised statement. Hidden miners are not listed, but can request their own row. You can also export the full journal and check the totals. See the API page.",
+    "Yes. Open any block on the Blocks page: your browser recomputes your reward from the published weights and says whether it matches. This also works if your address is hidden. Your miner page has an itemised statement, and the API has the full journal.",
   nodeDies:
     "Your miner reconnects to another node within seconds. It keeps its difficulty and reputation, and is not penalised. Configure your miner with the addresses of two nodes. This site gets its data from another node automatically. If you cannot reload it, open it on another node.",
   lostShare:
@@ -61,7 +63,7 @@ export const rules = {
   stale:
     "Stale shares are for expired jobs and are usually caused by a slow connection. Duplicate shares were already submitted. Low-difficulty shares point to a misconfigured or overclocked device. The worker’s page shows a count for each reason.",
   difficulty:
-    "The pool adjusts the difficulty to your hashrate, so that each worker submits a share every few seconds. It is the same on every node. For a fixed difficulty, add d=5000 (or another value) to the password.",
+    "The pool adjusts the difficulty to your hashrate, so that each worker submits shares at a steady rate. It is the same on every node. For a fixed difficulty, add d=5000 (or another value) to the password.",
   bans: "If most of a worker’s shares are invalid, it is banned for ten minutes and receives the reason. Stale shares and shares lost in a failover never count towards a ban.",
   alerts:
     "Open your miner page and select “Alert me”. Choose email or Telegram if the pool offers them, set a password, and open the link that you receive. A stopped worker is usually reported after five minutes, and again when it is back online. No wallet signature is required.",

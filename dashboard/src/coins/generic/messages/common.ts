@@ -6,8 +6,6 @@ export const words = {
   },
   maturing:
     "Recent blocks can still be replaced. Once a block is stable, its actual reward is credited.",
-  payouts:
-    "Each payout is signed and stored on a majority of the nodes before it is sent, so it is paid exactly once even if a node fails.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

@@ -6,8 +6,6 @@ export const words = {
   },
   maturing:
     "Recent blocks can still be replaced. After 60 blocks a reward unlocks and is credited.",
-  payouts:
-    "Each payout is signed and stored on a majority of the nodes before it is sent. It spends outputs that can be spent only once, so it is paid exactly once even if a node fails.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent, and it spends outputs that can be spent only once. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

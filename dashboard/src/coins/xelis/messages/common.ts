@@ -13,8 +13,6 @@ export const words = {
   },
   maturing:
     "Recent blocks can still be reordered. After 24 heights a block is stable, and its actual reward is credited.",
-  payouts:
-    "Each payout is signed and stored on a majority of the nodes before it is sent. It uses a nonce that the blockchain executes only once, so it is paid exactly once even if a node fails.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent, and it uses a nonce that the blockchain executes only once. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

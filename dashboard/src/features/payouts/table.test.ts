@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { confirmationsOf } from "./payouts-table";
+import { confirmationsOf } from "./table";
 
 test("confirmations count from the block that executed a payout, and never backwards", () => {
   expect(confirmationsOf({ topoheight: 100 }, { topoheight: 100 })).toBe(1);
