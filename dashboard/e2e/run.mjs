@@ -19,15 +19,20 @@ import { incentiveTests } from "./incentives.mjs";
 import { invitationTests } from "./invitations.mjs";
 import { languageTests } from "./languages.mjs";
 import { startMailbox } from "./mailbox.mjs";
+import { minerTests } from "./miner.mjs";
 import { overviewTests } from "./overview.mjs";
 import { ownershipTests } from "./ownership.mjs";
 import { pageTests } from "./pages.mjs";
 import { panelTests } from "./panel.mjs";
 import { json, startPool, until } from "./pool.mjs";
+import { publicTests } from "./public.mjs";
+import { statementTests } from "./statement.mjs";
 import { translationTests } from "./translated.mjs";
 
 const PARTS = {
   pages: pageTests,
+  statement: statementTests,
+  public: publicTests,
   "first-share": firstShareTests,
   overview: overviewTests,
   ownership: ownershipTests,
@@ -45,11 +50,13 @@ const PARTS = {
   incentives: incentiveTests,
   // After the clock has moved to a new day: a network registers only ten accounts a day.
   alerts: alertTests,
+  // Moves the clock as well.
+  miner: minerTests,
   // Last, because it replaces the pool with one that has a payment provider.
   gateways: gatewayTests,
 };
 /** `make test` runs these, and `make test-full` adds every other part. */
-const MAIN = ["pages", "login", "failover"];
+const MAIN = ["pages", "public", "login", "failover"];
 const SUITES = new Map([
   ["main", MAIN],
   ["remaining", Object.keys(PARTS).filter((name) => !MAIN.includes(name))],
