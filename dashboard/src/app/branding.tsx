@@ -2,6 +2,7 @@ import { useLayoutEffect } from "react";
 import { useBranding } from "@/api/branding";
 import { common } from "@/lib/messages";
 import { setPoolName } from "@/lib/title";
+import { Announcement } from "@/ui/announcement";
 
 /** Applies the branding to what is outside React: the title, the tab's icon and the colours. */
 export function DocumentBranding() {
@@ -37,11 +38,8 @@ export function AnnouncementBanner() {
   const { announcement } = useBranding();
   if (!announcement) return null;
   return (
-    <aside
-      aria-label={common.announcement}
-      className="border-b border-line bg-accent-soft px-6 py-2 text-center text-sm max-sm:px-3.5"
-    >
-      {announcement}
+    <aside aria-label={common.announcement}>
+      <Announcement text={announcement} />
     </aside>
   );
 }
