@@ -90,6 +90,7 @@ export function TextArea({
 export function SelectField({
   label,
   hint,
+  error,
   labelHidden = false,
   children,
   className,
@@ -97,11 +98,12 @@ export function SelectField({
 }: Common & SelectHTMLAttributes<HTMLSelectElement>) {
   const id = useId();
   return (
-    <Frame id={id} label={label} hint={hint} labelHidden={labelHidden}>
+    <Frame id={id} label={label} hint={hint} error={error} labelHidden={labelHidden}>
       <select
         id={id}
-        aria-describedby={hint ? `${id}-note` : undefined}
-        className={cx(BOX, "border-line-strong pr-8", className)}
+        aria-invalid={error ? true : undefined}
+        aria-describedby={error || hint ? `${id}-note` : undefined}
+        className={cx(BOX, "pr-8", error ? "border-bad" : "border-line-strong", className)}
         {...rest}
       >
         {children}
