@@ -1,14 +1,15 @@
-// The owner's finance pages. The only change, a withdrawal, is reversed.
+// The owner's finance pages. Its changes, a price and a withdrawal, are undone.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { look } from "./look.mjs";
+import { region, tab, unfold } from "./panel.mjs";
 import { button, dialog, field, link, loggedIn, sendPassword, visit } from "./person.mjs";
 
 const OWNER = "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c";
 
 export function financeTests(world) {
-  test("an owner is warned of a mistyped fee, exports income and withdraws fees", () =>
+  test("an owner is warned of a mistyped fee, exports income, sets a price and withdraws fees", () =>
     visit(world, finance));
 }
 
@@ -27,22 +28,39 @@ async function finance(page, world) {
   await loggedIn(page);
 
   await open(page, "Settings");
+  await tab(page, "Gateways");
+  await field(page, "PayPal").check();
+  await field(page, "Fixed payment fee (USD)").fill("25");
+  await page.getByRole("alert").getByText("Must be more than the payment fees").waitFor();
+  await field(page, "Fixed payment fee (USD)").fill("0,25");
+  await tab(page, "Fees");
   await field(page, "PPLNS fee (%)").fill("90");
   await button(page, "Add recipient").click();
   await field(page, "Recipient 1").fill(OWNER);
   await button(page, "Review").click();
   await dialog(page).getByText("check the decimal point").waitFor();
+  await dialog(page).getByText("0.25 USD", { exact: true }).waitFor();
   await look(page, "panel-review-warnings");
   await button(dialog(page), "Cancel").click();
   await open(page, "Finance");
   await button(dialog(page), "Discard and leave").click();
 
+  await unfold(page, "Daily figures");
   await page.getByRole("columnheader", { name: "Block rewards", exact: true }).waitFor();
   await look(page, "panel-income");
   const download = page.waitForEvent("download");
   await button(page, "Export CSV").click();
   const csv = readFileSync(await (await download).path(), "utf8");
   assert.match(csv, /^date,blocks_xel,.*,net_xel\r\n\d{4}-\d\d-\d\d,/);
+
+  await button(page, "Set price").click();
+  await field(dialog(page), "Price of 1 XEL").fill("0,05");
+  await dialog(page).getByRole("checkbox").check();
+  await confirm(page, "no feed");
+  await region(page, "Price").getByText("0.05 USD").waitFor();
+  await button(region(page, "Price"), "Remove").click();
+  await confirm(page, "only a test");
+  await page.getByText("The pool has no current price").waitFor();
 
   await button(page, "Withdraw fees").click();
   await field(dialog(page), "Address").fill(OWNER);

@@ -20,6 +20,8 @@ export function panelTests(world) {
 }
 
 const open = (page, section) => link(page.getByRole("navigation"), section).click();
+export const tab = (page, name) => page.getByRole("tab", { name, exact: true }).click();
+export const unfold = (page, title) => page.locator("summary", { hasText: title }).click();
 export const region = (page, name) => page.getByRole("region", { name, exact: true });
 export const row = (within, hasText) => within.getByRole("row").filter({ hasText });
 
@@ -61,8 +63,13 @@ async function setUp(page, world) {
   await page.goto(`${world.pool.api(1)}/panel`);
   await page.getByText("is served at a separate address").waitFor();
   await enter(page, world, 1);
-  await region(page, "Node 3").getByText("Node certificate expires").waitFor();
+  await region(page, "Active miners")
+    .getByText(/\d+ workers?/)
+    .waitFor();
+  await unfold(page, "Node 3");
+  await page.locator("details[open]").getByText("Node certificate expires").waitFor();
   await open(page, "Settings");
+  await tab(page, "Payouts");
   await field(page, "Approval above (XEL)").fill("1,000");
   await page.getByText("This number is ambiguous").waitFor();
   await field(page, "Approval above (XEL)").fill("0");
@@ -94,7 +101,13 @@ async function setUp(page, world) {
   await field(page, "Skip the wallet balance check").check();
   await confirm(page, { "Amount (XEL)": "0,00000005" });
   await page.getByText("Risk of ruin").waitFor();
+  await page.getByText("change it with “raftpool price”").waitFor();
   await look(page, "panel-money");
+  await open(page, "Settings");
+  await field(page, "PPLNS fee (%)").fill("9");
+  await page.getByRole("alert").getByText("only on the command line").waitFor();
+  assert.ok(await button(page, "Review").isDisabled());
+  await button(page, "Discard").click();
   await open(page, "Audit log");
   await row(page, "0.00000005 XEL from Deposits to Reserve").waitFor();
   await button(row(page, "<b>four eyes</b>"), "Show settings").click();
@@ -105,6 +118,7 @@ async function offer(page, world) {
   const group = (name) => page.getByRole("group", { name, exact: true });
   await enter(page, world, 2);
   await open(page, "Settings");
+  await tab(page, "Incentives");
   await button(page, "Add tier").click();
   await field(page, "Minimum hashrate (kH/s)").fill("1,5 MH/s");
   await field(group("Tier 1"), "Rebate (% of the fee)").fill("12.5 %");
@@ -116,9 +130,8 @@ async function offer(page, world) {
   await field(page, "Bonus").selectOption("Weekly");
   await field(page, "Fees added to bonus pool (%)").fill("5");
   await field(page, "Referral commission (%)").fill("96");
-  await button(page, "Review").click();
-  await dialog(page).getByText("could exceed fee income").waitFor();
-  await button(page, "Cancel").click();
+  await page.getByRole("alert").getByText("could exceed fee income").waitFor();
+  assert.ok(await button(page, "Review").isDisabled());
   await field(page, "Referral commission (%)").fill("10");
   await look(page, "panel-incentives");
   await button(page, "Review").click();
@@ -142,9 +155,10 @@ async function offer(page, world) {
   await field(page, "To").selectOption("Bonus pool");
   await field(page, "Skip the wallet balance check").check();
   await confirm(page, { "Amount (XEL)": "0.00000007" });
-  await region(page, "Pool").getByText("Bonus pool").waitFor();
+  await region(page, "Set aside").getByText("Bonus pool").waitFor();
 
   await open(page, "Settings");
+  await tab(page, "Incentives");
   for (const name of ["Tier 1", "Address 1"]) await button(group(name), "Remove").click();
   await field(page, "Bonus").selectOption("None");
   await field(page, "Referral commission (%)").fill("0");
@@ -214,6 +228,7 @@ async function support(page, world) {
   await change(page, "Revoke", {}, token);
   await change(page, "Lift ban", {}, row(page, "spare"));
   await open(page, "Payouts");
+  await tab(page, "Holds");
   await change(page, "Remove hold", {}, row(page, "asked for by the miner"));
   await change(page, "Pause");
   await change(page, "Resume");
@@ -253,16 +268,19 @@ async function approve(page, world) {
   const before = await read(second, `/payouts/${id}`);
   assert.deepEqual([before.status, before.variants], ["reserved", []]);
   for (const { address } of before.transfers) await link(payout(page), address).waitFor();
+  await tab(page, "Next payout");
   await button(page, "Simulate").click();
   await page.getByText("Simulated").waitFor();
   await look(page, "panel-payouts");
-  await open(page, "Health");
-  await button(page.getByRole("listitem").filter({ hasText: "approv" }).first(), "Runbook").click();
+  await page.goto(`${world.pool.panel(second)}/panel/health`);
+  await page.waitForURL(/\/panel$/);
+  const task = page.getByRole("listitem").filter({ hasText: `Payout ${id} needs approval` });
+  await button(task, "Runbook").click();
   await dialog(page).getByText("raftpool payout approve").first().waitFor();
   await look(page, "panel-runbook");
   await page.keyboard.press("Escape");
-  await look(page, "panel-health");
-  await open(page, "Payouts");
+  await look(page, "panel-overview");
+  await link(task, "Review").click();
 
   await button(page, "Approve").click();
   await world.pool.kill(leader);
@@ -272,13 +290,19 @@ async function approve(page, world) {
     async () => (await read(first, `/payouts/${id}`))?.status === "confirmed",
     first,
   );
-  await row(region(page, "History"), `teller, ${world.pool.operator().name}`)
+  await row(
+    page.getByRole("tabpanel", { name: "History" }),
+    `teller, ${world.pool.operator().name}`,
+  )
     .getByText("Confirmed")
     .waitFor();
   await button(page, `Payout ${id}`).click();
   await dialog(page)
     .getByText((await read(first, `/payouts/${id}`)).tx_hash)
     .waitFor();
+  await page.keyboard.press("Escape");
+  await open(page, "Overview");
+  await page.getByText(`Node ${leader} is offline. Mining continues.`).waitFor();
 }
 
 /** While nobody leads the dialog says so, and the operator presses again. */

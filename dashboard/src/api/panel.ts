@@ -1,13 +1,16 @@
 // What the panel asks of its listener, typed by the document that the server makes of its paths.
 
-import { queryOptions, useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
+import { coin } from "@/lib/coin";
 import type { components, paths } from "./panel-schema";
 import { ask } from "./private";
 
 export const ADMIN = "/admin/v1";
 export const PANEL_KEY = ["panel"];
 const REFRESH_MS = 4_000;
+const INCOME_REFRESH_MS = 300_000;
+const TYPING_PAUSE_MS = 250;
 /** Pages of a search that are asked for unbidden while nothing is found. */
 const EMPTY_PAGES_MAX = 20;
 
@@ -31,19 +34,25 @@ export type Sent<P extends ChangePath> = Served<"post">[P] extends { requestBody
 
 type Query = Record<string, string | number | null | undefined>;
 
+type ReadOptions = { of?: string; query?: Query; isOnce?: boolean; coinName?: string };
+
 /** Reads a path, with `of` in place of its part in braces, and keeps it fresh. */
-export function useRead<P extends ReadPath>(
+export function readQuery<P extends ReadPath>(
   path: P,
-  { of = "", query, isOnce = false }: { of?: string; query?: Query; isOnce?: boolean } = {},
+  { of = "", query, isOnce = false, coinName }: ReadOptions = {},
 ) {
-  const resource = resourceOf(path, of);
+  const resource = resourceOf(path, of, coinName);
   const url = query ? `${resource}?${textOf(query)}` : resource;
-  return useQuery({
+  return queryOptions({
     queryKey: [...PANEL_KEY, url],
     queryFn: ({ signal }) => ask<Read<P>>("GET", url, undefined, signal),
     refetchInterval: ({ state }) => (isOnce || state.data === undefined ? false : REFRESH_MS),
     refetchOnWindowFocus: ({ state }) => !isOnce && state.data !== undefined,
   });
+}
+
+export function useRead<P extends ReadPath>(path: P, options?: ReadOptions) {
+  return useQuery(readQuery(path, options));
 }
 
 /** Reads a list page by page. A search looks at a bounded number of rows, so a page may be empty. */
@@ -94,27 +103,37 @@ export function useForecast(settings: Schemas["AdminSettings"]) {
   return { query, minersRead };
 }
 
-/** The node's warnings about proposed settings. */
-export function useSettingsReview(settings: Schemas["AdminSettings"]) {
+/** The node's errors and warnings about proposed settings. The last result stays while typing. */
+export function useSettingsReview(settings: Schemas["AdminSettings"], enabled = true) {
   const path = "/settings/review";
   return useQuery({
     queryKey: [path, settings],
+    enabled,
     gcTime: 0,
-    queryFn: ({ signal }) => ask<Done<typeof path>>("POST", ADMIN + path, { settings }, signal),
+    staleTime: Number.POSITIVE_INFINITY,
+    placeholderData: keepPreviousData,
+    queryFn: async ({ signal }) => {
+      // The next keystroke aborts this query before it has sent anything.
+      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
+      signal.throwIfAborted();
+      return ask<Done<typeof path>>("POST", ADMIN + path, { settings }, signal);
+    },
   });
 }
 
 /** All pages of income since a time. A day can appear on two pages. */
-export function useIncome(since_ms: number) {
+export function useIncome(since_ms: number, coinName?: string) {
+  const resource = resourceOf("/income", "", coinName);
   return useQuery({
     // Outside PANEL_KEY, or every change would wait until the journal is read again.
-    queryKey: ["/income", since_ms],
+    queryKey: [resource, since_ms],
+    refetchInterval: INCOME_REFRESH_MS,
     refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => {
       const days: Schemas["IncomeDay"][] = [];
       let cursor: Query | null = {};
       while (cursor !== null) {
-        const url = `${ADMIN}/income?${textOf({ since_ms, ...cursor })}`;
+        const url = `${resource}?${textOf({ since_ms, ...cursor })}`;
         const page = await ask<Read<"/income">>("GET", url, undefined, signal);
         days.push(...page.days);
         cursor = cursorOf(page);
@@ -152,8 +171,10 @@ export function change<P extends ChangePath>(path: P, sent: Sent<P>, reason: str
   return ask<Done<P>>("POST", ADMIN + path, { ...sent, reason });
 }
 
-function resourceOf(path: string, of: string): string {
-  return ADMIN + path.replace(/\{.*\}/, () => encodeURIComponent(of));
+/** The prefix of the page's own coin is added when the request is sent. */
+function resourceOf(path: string, of: string, coinName = coin.name): string {
+  const prefix = coinName === coin.name ? "" : `/coins/${coinName}`;
+  return ADMIN + prefix + path.replace(/\{.*\}/, () => encodeURIComponent(of));
 }
 
 /** Every `next_x` of a page is what to give as `x`. */

@@ -1,6 +1,6 @@
 // The operators' panel, which has a layout and a listener of its own.
 
-import { createRoute } from "@tanstack/react-router";
+import { createRoute, redirect } from "@tanstack/react-router";
 import { lazyPage } from "@/app/lazy-page";
 import { rootRoute } from "./root";
 import { checked } from "./search";
@@ -12,10 +12,17 @@ const textOf = (value: unknown) =>
 const panel = createRoute({
   getParentRoute: () => rootRoute,
   path: "/panel",
-  validateSearch: ({ q, id }: Record<string, unknown>) => checked({ q: textOf(q), id: textOf(id) }),
+  validateSearch: ({ q, id, tab }: Record<string, unknown>) =>
+    checked({ q: textOf(q), id: textOf(id), tab: textOf(tab) }),
   component: lazyPage(() => import("@/features/panel/page")),
 });
 
-const section = createRoute({ getParentRoute: () => panel, path: "$section" });
+const section = createRoute({
+  getParentRoute: () => panel,
+  path: "$section",
+  beforeLoad: ({ params }) => {
+    if (params.section === "health") throw redirect({ to: "/panel", replace: true });
+  },
+});
 
 export const panelRoutes = panel.addChildren([section]);

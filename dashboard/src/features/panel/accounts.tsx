@@ -1,7 +1,6 @@
 // People's accounts by name or address, and one of them.
 
 import { Link, useNavigate } from "@tanstack/react-router";
-import { useState } from "react";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
 import { columns, roles, accounts as words } from "@/lib/messages/panel";
 import { destinations } from "@/lib/messages/panel-gateways";
@@ -20,8 +19,9 @@ import { List, Table } from "./table";
 type Detail = Read<"/users/by-name/{name}">;
 
 export function Accounts() {
-  const { q, id } = usePlace();
-  const [filter, setFilter] = useState<(typeof words.filters)[number][0]>("all");
+  const { q, id, tab } = usePlace();
+  const navigate = useNavigate();
+  const filter = words.filters.find(([name]) => name === tab)?.[0] ?? "all";
   if (id !== undefined) return <Account name={id} />;
   return (
     <>
@@ -35,7 +35,7 @@ export function Accounts() {
             label={words.show}
             value={filter}
             options={words.filters}
-            onChange={setFilter}
+            onChange={(tab) => void navigate({ to: ".", search: { tab }, resetScroll: false })}
           />
         </div>
       )}

@@ -13,7 +13,7 @@ import { ShowButton } from "./change";
 import { accountName, ReverseButton } from "./funds";
 import { MinerLink, Search, usePlace } from "./parts";
 import type { PoolSettings } from "./setting-fields";
-import { Difference, Values } from "./settings";
+import { Difference, Values } from "./setting-review";
 import { List } from "./table";
 
 export function Audit() {
@@ -39,8 +39,15 @@ export function Audit() {
             {
               name: columns.amount,
               isNumber: true,
-              cell: (row) =>
-                row.amount_atomic && `${formatAmount(row.amount_atomic)} ${coin.symbol}`,
+              cell: ({ amount_atomic, change }) =>
+                amount_atomic && (
+                  <span>
+                    {`${formatAmount(amount_atomic)} ${coin.symbol}`}
+                    {change.startsWith("payout_") && (
+                      <span className="block text-sm text-muted">{words.debited}</span>
+                    )}
+                  </span>
+                ),
             },
             {
               name: columns.by,

@@ -1,9 +1,9 @@
 import { fireEvent, screen } from "@testing-library/react";
 import type { ReactNode } from "react";
 import { expect, test } from "vitest";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { submit as confirm, renderPanel, set } from "@/testing/panel";
+import type { Answers } from "@/testing/render";
 import { Bans } from "./bans";
-import { Changes } from "./change";
 import { Workers } from "./workers";
 
 const MINER = "xet:alice";
@@ -11,27 +11,14 @@ const NO_BANS = { bans: [], broad: [], of_this_node: [] };
 
 /** Renders for support staff, and returns a function that submits the dialog and gives the request. */
 function renderAsSupport(element: ReactNode, responses: Answers) {
-  const requests = serve(responses);
-  const operator = {
-    name: "support",
-    role: "support" as const,
-    has_second_factor: true,
-    site_url: null,
-    setting_fields: [],
-    may_post: ["/admin/v1/bans", "/admin/v1/bans/lift"],
-    now_ms: 0,
-  };
-  renderPage(<Changes operator={operator}>{element}</Changes>, "/panel");
+  const may_post = ["/admin/v1/bans", "/admin/v1/bans/lift"];
+  const { requests } = renderPanel(element, responses, { operator: { role: "support", may_post } });
   return async (confirmation: string) => {
-    set("Reason", "abuse");
-    fireEvent.submit(screen.getByLabelText("Reason"));
+    confirm("abuse");
     await screen.findByText(confirmation, { selector: "[role=status] *" });
     return requests.find(({ method }) => method === "POST")?.body;
   };
 }
-
-const set = (label: string, value: string) =>
-  fireEvent.change(screen.getByLabelText(label), { target: { value } });
 
 test.each([
   ["worker", { address: MINER, worker: "attic" }],

@@ -14,6 +14,12 @@ const DEFAULT_ACCENT = "#0b6b5f";
 
 type Link = Schemas["BrandLink"];
 
+/** A typed colour as `#rrggbb`. */
+export function colourOf(typed: string): string | undefined {
+  const digits = /^#?([0-9a-f]{6}|[0-9a-f]{3})$/.exec(typed.trim().toLowerCase())?.[1];
+  return digits && `#${digits.length === 3 ? digits.replace(/./g, "$&$&") : digits}`;
+}
+
 export function ColourField({
   value,
   onChange,
@@ -21,8 +27,6 @@ export function ColourField({
   value: string;
   onChange: (value: string) => void;
 }) {
-  const digits = /^#?([0-9a-f]{6}|[0-9a-f]{3})$/.exec(value.trim().toLowerCase())?.[1];
-  const full = digits?.length === 3 ? digits.replace(/./g, "$&$&") : digits;
   return (
     <div className="grid grid-cols-[1fr_auto] items-start gap-2">
       <TextField
@@ -36,7 +40,7 @@ export function ColourField({
       <input
         type="color"
         aria-label={words.pickColour}
-        value={full ? `#${full}` : DEFAULT_ACCENT}
+        value={colourOf(value) ?? DEFAULT_ACCENT}
         onChange={({ target }) => onChange(target.value)}
         className="mt-6 size-10 cursor-pointer rounded-lg border border-line-strong p-1"
       />

@@ -1,8 +1,7 @@
-import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
-import { renderPage, serve } from "@/testing/render";
+import { fireEvent, screen, within } from "@testing-library/react";
+import { expect, test } from "vitest";
+import { renderPanel, set, submit } from "@/testing/panel";
 import { Branding } from "./branding";
-import { Changes } from "./change";
 
 const STORED = {
   name: "Acme Hash",
@@ -14,33 +13,16 @@ const STORED = {
   logo_url: "",
 };
 
-afterEach(() => vi.unstubAllGlobals());
-
 async function open(may_post: string[]) {
-  const requests = serve({
+  const responses = {
     "POST /admin/v1/branding": { change: "branding_changed" },
     "/admin/v1/branding": STORED,
-  });
-  const operator = {
-    name: "owner",
-    role: "owner" as const,
-    has_second_factor: true,
-    site_url: null,
-    setting_fields: [],
-    may_post,
-    now_ms: 0,
   };
-  renderPage(
-    <Changes operator={operator}>
-      <Branding />
-    </Changes>,
-  );
+  const { requests } = renderPanel(<Branding />, responses, { operator: { may_post } });
   await screen.findByLabelText("Pool name");
   return requests;
 }
 
-const set = (label: string, value: string) =>
-  fireEvent.change(screen.getByLabelText(label), { target: { value } });
 const upload = (content: string, type: string) =>
   fireEvent.change(screen.getByLabelText("Logo"), {
     target: { files: [new File([content], "logo", { type })] },
@@ -56,8 +38,7 @@ test("only the edited fields are published", async () => {
   upload("png", "image/png");
   await screen.findByAltText("Logo preview");
   fireEvent.click(screen.getByRole("button", { name: "Publish" }));
-  set("Reason", "launch");
-  fireEvent.submit(screen.getByLabelText("Reason"));
+  submit("launch");
   await screen.findByText("Branding changed");
   expect(requests.find(({ method }) => method === "POST")?.body).toEqual({
     announcement: "",
@@ -75,6 +56,17 @@ test.each([
   upload(content, type);
   expect(screen.getByRole("alert").textContent).toBe(cause);
   expect(screen.queryByRole("button", { name: "Publish" })).toBeNull();
+});
+
+test("the preview follows the typing, and only web addresses become links", async () => {
+  await open(["/admin/v1/branding"]);
+  const preview = within(screen.getByRole("region", { name: "Preview" }));
+  preview.getByText("Mine XELIS with Acme Hash");
+  const text = "See (https://a.example/x?y=1), 见https://b.example/。<b>javascript:alert(1)</b>";
+  set("Announcement", text);
+  expect(preview.getByText(/^See/).textContent).toBe(text);
+  const targets = preview.getAllByRole("link").map((link) => link.getAttribute("href"));
+  expect(targets).toEqual(["https://a.example/x?y=1", "https://b.example/"]);
 });
 
 test("other roles can only read the branding", async () => {

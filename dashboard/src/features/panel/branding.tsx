@@ -1,13 +1,15 @@
 // The site's branding. Only edited fields are sent, so another operator's changes to the rest stay.
 
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
-import { type Read, type Schemas, useRead } from "@/api/panel";
+import { panelCoinsQuery, type Read, type Schemas, useRead } from "@/api/panel";
 import { branding as words } from "@/lib/messages/panel-branding";
 import { Button } from "@/ui/button";
 import { TextArea, TextField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ColourField, LinksField, LogoField } from "./branding-fields";
+import { Preview } from "./branding-preview";
 import { ChangeButton, useMay } from "./change";
 
 type TextName = "name" | "accent_colour" | "headline" | "announcement" | "terms";
@@ -28,6 +30,7 @@ export function Branding() {
 
 function Editor({ stored }: { stored: Read<"/branding"> }) {
   const mayChange = useMay("/branding");
+  const hasCoins = (useQuery(panelCoinsQuery).data?.coins.length ?? 0) > 1;
   const [edits, setEdits] = useState<Partial<Values>>({});
   const values: Values = { ...stored, terms: stored.terms.join("\n"), ...edits };
   const edit = (more: Partial<Values>) => setEdits((earlier) => ({ ...earlier, ...more }));
@@ -38,56 +41,65 @@ function Editor({ stored }: { stored: Read<"/branding"> }) {
       setEdits((earlier) => ({ ...earlier, [name]: target.value })),
   });
   return (
-    <fieldset disabled={!mayChange} className="flex min-w-0 flex-col gap-4">
-      {!mayChange && <p className="text-sm text-muted">{words.ownersOnly}</p>}
-      <Panel title={words.identity}>
-        <div className="grid gap-4 md:grid-cols-2">
-          <TextField label={words.name} hint={words.nameHint} {...text("name", 48)} />
-          <ColourField
-            value={values.accent_colour}
-            onChange={(accent_colour) => edit({ accent_colour })}
-          />
-          <LogoField url={values.logo_url} onChange={(logo_url) => edit({ logo_url })} />
-        </div>
-      </Panel>
-      <Panel title={words.texts}>
-        <div className="grid gap-4">
-          <TextField label={words.headline} hint={words.headlineHint} {...text("headline", 120)} />
-          <TextField
-            label={words.announcement}
-            hint={words.announcementHint}
-            {...text("announcement", 300)}
-          />
-          {/* No maxLength: it would silently cut off pasted terms. */}
-          <TextArea
-            label={words.terms}
-            hint={words.termsHint}
-            rows={8}
-            value={values.terms}
-            onChange={({ target }) => edit({ terms: target.value })}
-          />
-        </div>
-      </Panel>
-      <Panel title={words.links}>
-        <LinksField links={values.links} onChange={(links) => edit({ links })} />
-      </Panel>
-      {Object.keys(edits).length > 0 && (
-        <div className="panel sticky bottom-3 flex flex-wrap gap-3 p-3 shadow-lg">
-          <ChangeButton
-            path="/branding"
-            kind="primary"
-            label={words.publish}
-            title={words.publishTitle}
-            text={words.publishText}
-            body={() => requestOf(edits)}
-            onDone={() => setEdits({})}
-          />
-          <Button kind="quiet" onClick={() => setEdits({})}>
-            {words.discard}
-          </Button>
-        </div>
-      )}
-    </fieldset>
+    <div className="grid items-start gap-4 md:grid-cols-[3fr_2fr]">
+      <div className="min-w-0 md:sticky md:top-4 md:order-last">
+        <Preview {...values} />
+      </div>
+      <fieldset disabled={!mayChange} className="flex min-w-0 flex-col gap-4">
+        {!mayChange && <p className="text-sm text-muted">{words.ownersOnly}</p>}
+        <Panel title={words.identity}>
+          <div className="grid gap-4">
+            <TextField label={words.name} hint={words.nameHint} {...text("name", 48)} />
+            <ColourField
+              value={values.accent_colour}
+              onChange={(accent_colour) => edit({ accent_colour })}
+            />
+            <LogoField url={values.logo_url} onChange={(logo_url) => edit({ logo_url })} />
+          </div>
+        </Panel>
+        <Panel title={words.texts}>
+          <div className="grid gap-4">
+            <TextField
+              label={words.headline}
+              hint={words.headlineHint(hasCoins)}
+              {...text("headline", 120)}
+            />
+            <TextField
+              label={words.announcement}
+              hint={words.announcementHint}
+              {...text("announcement", 300)}
+            />
+            {/* No maxLength: it would silently cut off pasted terms. */}
+            <TextArea
+              label={words.terms}
+              hint={words.termsHint}
+              rows={8}
+              value={values.terms}
+              onChange={({ target }) => edit({ terms: target.value })}
+            />
+          </div>
+        </Panel>
+        <Panel title={words.links}>
+          <LinksField links={values.links} onChange={(links) => edit({ links })} />
+        </Panel>
+        {Object.keys(edits).length > 0 && (
+          <div className="panel sticky bottom-3 flex flex-wrap gap-3 p-3 shadow-lg">
+            <ChangeButton
+              path="/branding"
+              kind="primary"
+              label={words.publish}
+              title={words.publishTitle}
+              text={words.publishText}
+              body={() => requestOf(edits)}
+              onDone={() => setEdits({})}
+            />
+            <Button kind="quiet" onClick={() => setEdits({})}>
+              {words.discard}
+            </Button>
+          </div>
+        )}
+      </fieldset>
+    </div>
   );
 }
 

@@ -42,6 +42,9 @@ type Props<P extends ChangePath> = {
   wide?: boolean;
   /** Whether miners get to read the reason. */
   isPublic?: boolean;
+  /** The reason that is recorded if none is typed. Without it, a reason is required. */
+  defaultReason?: string;
+  disabled?: boolean;
   onDone?: () => unknown;
   /** What the dialog shows afterwards; it closes if there is nothing. */
   result?: (answer: Done<P>) => ReactNode;
@@ -102,6 +105,7 @@ export function ChangeButton<P extends ChangePath>(props: Props<P>) {
   return (
     <Button
       kind={kind === "primary" ? kind : "plain"}
+      disabled={props.disabled}
       onClick={() => show({ title, wide, content: <ChangeForm {...props} /> })}
     >
       {label}
@@ -146,7 +150,7 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
   const send = async () => {
     const form = new FormData(box.current?.querySelector("form") ?? undefined);
     const field = (name: string) => trimmed(String(form.get(name) ?? ""));
-    return change(props.path, props.body(field), field("reason"));
+    return change(props.path, props.body(field), field("reason") || (props.defaultReason ?? ""));
   };
   const action = useAction<void, Done<P>>(send, {
     refresh: PANEL_KEY,
@@ -179,8 +183,9 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
         <TextField
           name="reason"
           label={words.reason}
-          hint={props.isPublic ? words.reasonPublic : words.reasonKept}
-          required
+          hint={props.isPublic ? words.reasonPublic : words.reasonKept(!props.defaultReason)}
+          required={!props.defaultReason}
+          placeholder={props.defaultReason}
           maxLength={500}
           autoComplete="off"
         />

@@ -1,51 +1,92 @@
-// The pool's own fees: what is available, who receives it, and withdrawals.
+// The pool's own fees: what it earned, what is set aside, and what it can withdraw.
 
 import { type Schemas, useRead } from "@/api/panel";
 import { plainAmount } from "@/lib/amount";
 import { columns, money } from "@/lib/messages/panel";
-import { fees as words } from "@/lib/messages/panel-finance";
+import { income, fees as words } from "@/lib/messages/panel-finance";
 import { formatBasisPoints } from "@/lib/number";
 import { TextField } from "@/ui/field";
-import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Breakdown, FigureCard } from "@/ui/figure-card";
+import { Loaded } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { ChangeButton } from "./change";
-import { Amount } from "./funds";
-import { Fact, MinerLink } from "./parts";
+import { total, useDays } from "./income-days";
+import { Fact, figureOf, MinerLink } from "./parts";
 import { atomicOf } from "./units";
 
+type Part = { label: string; atomic: bigint };
+
+const PURPOSES = ["incentives", "bonus", "donations", "fee_budget"] as const;
+const EARNED = ["pplns_fees_atomic", "solo_fees_atomic", "reserve_result_atomic"] as const;
+
 export function Fees() {
-  const query = useRead("/fees");
+  const price = useRead("/price").data?.current;
+  const { data: days } = useDays(30);
+  const sums = days && total(days);
+  const accounts = useRead("/accounts").data?.accounts;
+  const earned = sums && EARNED.map((key) => ({ label: income.columns[key], atomic: sums[key] }));
+  const setAside = ({ retained_atomic }: Schemas["PoolFees"]) =>
+    accounts && [
+      ...PURPOSES.map((name) => ({
+        label: words.purposes[name],
+        atomic: BigInt(accounts.find(({ account }) => account === name)?.amount_atomic ?? 0),
+      })),
+      { label: words.retained, atomic: BigInt(retained_atomic) },
+    ];
   return (
-    <Panel title={words.title} actions={query.data && <WithdrawButton {...query.data} />}>
-      <Loaded query={query} skeleton={<RowsSkeleton rows={2} cells={1} />}>
-        {({ available_atomic, retained_atomic, recipients }) => (
-          <>
-            <dl>
-              <Fact name={words.available}>
-                <Amount atomic={available_atomic} />
-              </Fact>
-              {retained_atomic !== "0" && (
-                <Fact name={words.retained}>
-                  <Amount atomic={retained_atomic} />
-                </Fact>
-              )}
-            </dl>
-            {retained_atomic !== "0" && <p className="text-sm text-muted">{words.retainedNote}</p>}
-            <p className="mt-2 text-sm text-muted">
-              {recipients.length > 0 ? words.automatic : words.manual}
-            </p>
-            {recipients.length > 0 && (
+    <Loaded query={useRead("/fees")} skeleton={<span className="skeleton h-40" />}>
+      {(fees) => (
+        <div className="grid gap-4 md:grid-cols-3">
+          <Sum label={words.earned} hint={words.earnedHint} parts={earned} price={price} />
+          <Sum
+            label={words.setAside}
+            hint={words.setAsideHint}
+            parts={setAside(fees)}
+            price={price}
+          />
+          <FigureCard
+            label={words.available}
+            hint={fees.recipients.length > 0 ? words.automatic : words.manual}
+            {...figureOf(BigInt(fees.available_atomic), price)}
+            isPrimary
+          >
+            {fees.recipients.length > 0 && (
               <dl>
-                {recipients.map(({ address, share_bps }) => (
+                {fees.recipients.map(({ address, share_bps }) => (
                   <Fact key={address} name={<MinerLink address={address} />}>
-                    {formatBasisPoints(share_bps)}
+                    {words.daily(formatBasisPoints(share_bps))}
                   </Fact>
                 ))}
               </dl>
             )}
-          </>
-        )}
-      </Loaded>
-    </Panel>
+            <div className="mt-auto">
+              <WithdrawButton {...fees} />
+            </div>
+          </FigureCard>
+        </div>
+      )}
+    </Loaded>
+  );
+}
+
+function Sum({
+  parts,
+  price,
+  ...texts
+}: {
+  label: string;
+  hint: string;
+  parts: Part[] | undefined;
+  price: Schemas["Price"] | null | undefined;
+}) {
+  const sum = parts?.reduce((all, { atomic }) => all + atomic, 0n);
+  const rows = (parts ?? [])
+    .filter(({ atomic }) => atomic !== 0n)
+    .map(({ label, atomic }) => ({ label, value: <Amount atomic={atomic} short /> }));
+  return (
+    <FigureCard {...texts} {...figureOf(sum, price)}>
+      {rows.length > 0 && <Breakdown rows={rows} />}
+    </FigureCard>
   );
 }
 

@@ -1,34 +1,21 @@
-import { act, fireEvent, screen, waitFor } from "@testing-library/react";
-import type { ReactNode } from "react";
-import { afterEach, expect, test, vi } from "vitest";
+import { fireEvent, screen, waitFor } from "@testing-library/react";
+import { expect, test } from "vitest";
 import { SPAN } from "@/lib/time";
-import { type Answers, renderPage, serve } from "@/testing/render";
-import { Changes } from "./change";
+import { renderPanel, set, submit } from "@/testing/panel";
+import { RECORDED, recorded } from "@/testing/recorded";
 import { COLUMNS, csvOf, daysOf } from "./income-days";
 import { Money } from "./money";
-import { Settings } from "./settings";
+import { Price } from "./price";
 
-vi.mock("@/ui/chart/plot", () => ({ default: () => null }));
-afterEach(() => vi.unstubAllGlobals());
+const TODAY = Math.floor(recorded("/admin/v1/operator").now_ms / SPAN.DAY);
 
-const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-const TODAY = 20_000;
-const FIELD = { group: "Fees", key: "shares", label: "Recipients", input: { kind: "recipients" } };
-
-const part = (day: number, net_atomic: string) =>
-  ({ ...Object.fromEntries(COLUMNS.map((key) => [key, "0"])), day, net_atomic }) as never;
-const set = (label: string, value: string) =>
-  fireEvent.change(screen.getByLabelText(label), { target: { value } });
-
-function show(element: ReactNode, responses: Answers) {
-  const requests = serve(responses);
-  const operator = {
-    may_post: ["/admin/v1/settings", "/admin/v1/fees/withdraw"],
-    setting_fields: [FIELD],
-    now_ms: TODAY * SPAN.DAY,
-  } as never;
-  return { requests, ...renderPage(<Changes operator={operator}>{element}</Changes>, "/panel") };
-}
+const part = (day: number, net_atomic: string, pplns_fees_atomic = "0") =>
+  ({
+    ...Object.fromEntries(COLUMNS.map((key) => [key, "0"])),
+    day,
+    net_atomic,
+    pplns_fees_atomic,
+  }) as never;
 
 test("the CSV has a row for every day, with exact signed amounts", () => {
   const days = daysOf([part(1, "-5"), part(1, "2"), part(3, "150000000")], 1, 3);
@@ -41,69 +28,66 @@ test("the CSV has a row for every day, with exact signed amounts", () => {
   ]);
 });
 
-test("Finance adds up the pages of income, hides empty accounts and withdraws fees", async () => {
+test("Finance leads with earned, set aside and available, and withdraws fees", async () => {
   const pages = [
-    { days: [part(TODAY, "100000000")], next_from_index: 9 },
-    { days: [part(TODAY, "25000000")], next_from_index: null },
+    { days: [part(TODAY, "100000000", "300000000")], next_from_index: 9 },
+    { days: [part(TODAY, "25000000", "100000000")], next_from_index: null },
   ];
-  const { requests } = show(<Money />, {
+  const amounts = {
+    fees_solo: "0",
+    fees_pplns: "260000000",
+    incentives: "90000000",
+    bonus: "50000000",
+  };
+  const accounts = Object.entries(amounts).map(([account, amount_atomic]) => ({
+    account,
+    amount_atomic,
+  }));
+  const fees = { available_atomic: "250000000", retained_atomic: "10000000", next_withdrawal: 4 };
+  const { posted } = renderPanel(<Money />, {
     "/admin/v1/income": () => pages.shift(),
-    "/admin/v1/blocks/stray": { blocks: [] },
-    "/admin/v1/accounts": {
-      accounts: [
-        { account: "fees_solo", amount_atomic: "0" },
-        { account: "reserve", amount_atomic: "300000000" },
-      ],
-    },
-    "/admin/v1/fees": {
-      available_atomic: "250000000",
-      retained_atomic: "0",
-      next_withdrawal: 4,
-      recipients: [],
-    },
+    "/admin/v1/accounts": { accounts },
+    "/admin/v1/fees": { ...fees, recipients: [] },
     "POST /admin/v1/fees/withdraw": { change: "funds_moved" },
   });
-  await screen.findByText("Net income in this period: 1.25 XEL.");
-  await screen.findByText("3.00");
-  expect(screen.queryByText("Solo fees")).toBeNull();
+  await screen.findByText("1.25 XEL in this period");
+  const figures = {
+    "Earned in 30 days": /4\.00XEL≈ \D*400\.00/,
+    "Set aside": /1\.50XEL≈ \D*150\.00/,
+    Available: /2\.50XEL≈ \D*250\.00/,
+  };
+  for (const [name, text] of Object.entries(figures))
+    await waitFor(() => expect(screen.getByRole("region", { name }).textContent).toMatch(text));
+  expect(screen.queryByText("Solo fee balance")).toBeNull();
   fireEvent.click(screen.getByLabelText("Show accounts with a zero balance"));
-  screen.getByText("Solo fees");
+  screen.getByText("Solo fee balance");
 
-  fireEvent.click(await screen.findByText("Withdraw fees"));
-  set("Address", ALICE);
-  set("Reason", "profit");
-  fireEvent.submit(screen.getByLabelText("Reason"));
+  fireEvent.click(screen.getByText("Withdraw fees"));
+  set("Address", RECORDED.address);
+  submit("profit");
   await screen.findByText("Funds moved");
-  expect(requests.find(({ method }) => method === "POST")?.body).toEqual({
-    address: ALICE,
-    amount_atomic: "250000000",
-    number: 4,
-    reason: "profit",
-  });
+  expect(posted("/fees/withdraw")).toEqual([
+    { address: RECORDED.address, amount_atomic: "250000000", number: 4, reason: "profit" },
+  ]);
 });
 
-test("fee recipients are checked, reviewed with warnings, and not lost on leaving", async () => {
-  const { requests, router } = show(<Settings />, {
-    "/admin/v1/settings": { settings: { shares: {} } },
-    "POST /admin/v1/settings/review": { warnings: ["check the address"] },
-  });
-  fireEvent.click(await screen.findByText("Add recipient"));
-  set("Recipient 1", ` ${ALICE} `);
-  set("Share 1 (%)", "60");
-  screen.getByText("The shares add up to 60%, but must add up to 100%.");
-  set("Share 1 (%)", "100 %");
+test("a manual price is sent exactly, and an ambiguous one not at all", async () => {
+  const { posted } = renderPanel(<Price />, { "POST /admin/v1/price": { change: "price_set" } });
+  fireEvent.click(await screen.findByText("Set price"));
+  set("Price of 1 XEL", "1,250");
+  submit();
+  await screen.findByText("This number is ambiguous. Enter 1250 or 1.25.");
+  set("Price of 1 XEL", " 0,000000051 € ");
+  set("Currency", "eur");
+  submit();
+  await screen.findByText("Manual price set");
+  const price = { currency: "EUR", price_nano: "51", lifetime_ms: SPAN.DAY, is_confirmed: false };
+  expect(posted("/price")).toEqual([{ change: { set: price }, reason: "checked" }]);
+});
 
-  act(() => router.history.push("/elsewhere"));
-  fireEvent.click(await screen.findByText("Keep editing"));
-  await waitFor(() => expect(screen.queryByText("Keep editing")).toBeNull());
-  expect(router.history.location.pathname).toBe("/panel");
-
-  fireEvent.click(screen.getByText("Review"));
-  await screen.findByText("check the address");
-  screen.getByText(`${ALICE}: 100%`);
-  expect(requests.at(-1)?.body).toEqual({ settings: { shares: { [ALICE]: 10_000 } } });
-
-  act(() => router.history.push("/elsewhere"));
-  fireEvent.click(await screen.findByText("Discard and leave"));
-  await waitFor(() => expect(router.history.location.pathname).toBe("/elsewhere"));
+test("an owner who may not change the price is referred to the command line", async () => {
+  renderPanel(<Price />, {}, { operator: { may_post: [] } });
+  await screen.findByText("100 USD");
+  screen.getByText(/raftpool price/);
+  expect(screen.queryByRole("button")).toBeNull();
 });

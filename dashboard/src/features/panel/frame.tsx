@@ -3,8 +3,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";
 import {
-  Activity,
   Coins,
+  LayoutDashboard,
   LogOut,
   Palette,
   Pickaxe,
@@ -22,7 +22,6 @@ import { common } from "@/lib/messages";
 import {
   accounts,
   audit,
-  health,
   miners,
   money,
   payouts,
@@ -31,6 +30,7 @@ import {
   frame as words,
 } from "@/lib/messages/panel";
 import { branding } from "@/lib/messages/panel-branding";
+import { overview } from "@/lib/messages/panel-overview";
 import { Tag } from "@/ui/badge";
 import { IconButton } from "@/ui/button";
 import { CoinSwitch } from "@/ui/coins";
@@ -42,18 +42,18 @@ import { Empty, RowsSkeleton } from "@/ui/panel";
 import { ThemeButton } from "@/ui/theme-button";
 import { Audit } from "./audit";
 import { useOperator } from "./change";
-import { Health } from "./health";
-import { Payouts } from "./payouts";
+import { Overview } from "./overview";
 
-// The largest sections are loaded when they are opened.
+// The other sections are loaded when they are opened.
 const Accounts = lazy(async () => ({ default: (await import("./accounts")).Accounts }));
 const Branding = lazy(async () => ({ default: (await import("./branding")).Branding }));
 const Miners = lazy(async () => ({ default: (await import("./miners")).Miners }));
 const Money = lazy(async () => ({ default: (await import("./money")).Money }));
+const Payouts = lazy(async () => ({ default: (await import("./payouts")).Payouts }));
 const Settings = lazy(async () => ({ default: (await import("./settings")).Settings }));
 
 const SECTIONS = [
-  { name: "health", title: health.title, Icon: Activity, Page: Health },
+  { name: "overview", title: overview.title, Icon: LayoutDashboard, Page: Overview },
   { name: "payouts", title: payouts.title, Icon: Send, Page: Payouts },
   { name: "miners", title: miners.title, Icon: Pickaxe, Page: Miners },
   { name: "accounts", title: accounts.title, Icon: Users, Page: Accounts },
@@ -65,7 +65,7 @@ const SECTIONS = [
 
 export function Frame({ warning, onOut }: { warning: ReactNode; onOut: () => void }) {
   const operator = useOperator();
-  const { section = "health" } = useParams({ strict: false });
+  const { section = "overview" } = useParams({ strict: false });
   const Page = SECTIONS.find(({ name }) => name === section)?.Page;
   const coins = useQuery(panelCoinsQuery).data?.coins ?? [];
   const hasSwitch = coins.length > 1;

@@ -1,8 +1,6 @@
 // Moving funds between accounts, adjusting a miner's balance, and reversing either.
 
 import { useState } from "react";
-import { formatAmount } from "@/lib/amount";
-import { coin } from "@/lib/coin";
 import { columns, money as words } from "@/lib/messages/panel";
 import { CheckField, SelectField, TextField } from "@/ui/field";
 import { ChangeButton } from "./change";
@@ -29,15 +27,6 @@ export const accountName = (account: string) => words.accounts[account] ?? accou
 
 const named = (accounts: string[]) =>
   Object.fromEntries(accounts.map((account) => [account, accountName(account)]));
-
-/** An exact amount without trailing zeros. */
-export function Amount({ atomic }: { atomic: string | bigint }) {
-  return (
-    <span className="whitespace-nowrap">
-      {formatAmount(atomic)} <span className="text-muted">{coin.symbol}</span>
-    </span>
-  );
-}
 
 export function MoveButton() {
   return (

@@ -1,69 +1,49 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { exportSales } from "@/api/panel";
-import { renderPage, serve } from "@/testing/render";
-import { Changes } from "./change";
-import { Gateways } from "./gateways";
-import { edited, type Field, textOf } from "./setting-fields";
+import { renderPanel, submit } from "@/testing/panel";
+import { recorded } from "@/testing/recorded";
+import { serve } from "@/testing/render";
+import { Payouts } from "./payouts";
 
-afterEach(() => vi.unstubAllGlobals());
-
-const SALE = {
-  id: 7,
-  address: "xet:carol",
-  provider: "paypal",
-  status: "unknown",
-  amount_atomic: "200000000",
-  currency: "USD",
-  net: "96.77",
-  key: "rp-key",
-  approvals: [],
-};
+const STATUS = recorded("/admin/v1/gateways");
+const SALE = { ...STATUS.open_sales[0], id: 7, key: "rp-key" };
 
 function show(open_sales: object[], refunded_sales: object[] = []) {
-  const asked = serve({
-    "/admin/v1/gateways": {
-      gateways: [],
-      open_sales,
-      refunded_sales,
-      budget: { bought_atomic: "0" },
-    },
-    "/admin/v1/sales": { items: [] },
-    "POST /admin/v1/sales/resolve": { change: "gateway_changed" },
+  const budget = { ...STATUS.budget, bought_atomic: "0" };
+  return renderPanel(<Payouts />, {
+    "/admin/v1/status": { open_payouts: [], payouts_paused_reason: null },
+    "/admin/v1/gateways": { ...STATUS, gateways: [], open_sales, refunded_sales, budget },
+    "POST /admin/v1/sales/": { change: "gateway_changed" },
   });
-  const operator = {
-    name: "olga",
-    role: "owner" as const,
-    has_second_factor: true,
-    setting_fields: [],
-    site_url: null,
-    may_post: ["approve", "reject", "resolve"].map((verb) => `/admin/v1/sales/${verb}`),
-    now_ms: 0,
-  };
-  const page = (
-    <Changes operator={operator}>
-      <Gateways />
-    </Changes>
-  );
-  return { asked, ...renderPage(page) };
 }
 
-test("a pool without gateways shows nothing", async () => {
-  const { asked, queryClient, container } = show([]);
-  await waitFor(() => expect([asked.length, queryClient.isFetching()]).toEqual([1, 0]));
-  expect(container.textContent).toBe("");
+test("a pool without gateways has no tab for them", async () => {
+  const { queryClient } = show([]);
+  await screen.findByText("Payouts are running");
+  await waitFor(() => expect(queryClient.isFetching()).toBe(0));
+  const tabs = screen.getAllByRole("tab").map((tab) => tab.textContent);
+  expect(tabs).toEqual(["History", "Next payout", "Holds"]);
+});
+
+test("a payment that awaits approval comes first, and is approved without a reason", async () => {
+  const { posted } = show([SALE]);
+  fireEvent.click(await screen.findByText("Approve"));
+  expect(screen.getAllByRole("region")[0]?.textContent).toContain("PayPal #7");
+  submit("");
+  await screen.findByText("Gateway or payment changed");
+  expect(posted("/sales/approve")).toEqual([{ sale_id: 7, reason: "Approved in the panel" }]);
 });
 
 test("an unknown sale shows its key and is returned only while it is unknown", async () => {
-  const { asked } = show([SALE]);
+  const { posted } = show([{ ...SALE, status: "unknown", awaits_approval: false }]);
   fireEvent.click(await screen.findByText("Return"));
   expect(screen.queryByText("Reject")).toBeNull();
-  const dialog = within(screen.getByLabelText("Return sale 7"));
-  dialog.getByText("rp-key");
-  fireEvent.change(dialog.getByLabelText("Reason"), { target: { value: "not listed" } });
-  fireEvent.click(dialog.getByText("Return"));
-  await screen.findByText("Gateway or sale changed");
-  expect(asked.filter(({ method }) => method === "POST").map(({ body }) => body)).toEqual([
+  within(screen.getByLabelText("Return payment 7")).getByText("rp-key");
+  expect(screen.getByLabelText<HTMLInputElement>("Reason").required).toBe(true);
+  submit("not listed");
+  await screen.findByText("Gateway or payment changed");
+  expect(posted("/sales/resolve")).toEqual([
     { sale_id: 7, from: "unknown", to: "returned", reason: "not listed" },
   ]);
 });
@@ -87,12 +67,4 @@ test("the export joins all parts", async () => {
   ];
   serve({ "/admin/v1/sales/export": () => parts.shift() });
   expect(await exportSales("2026-11")).toBe("a\nb\n");
-});
-
-test("editing one term keeps the others and the settings that were shown", () => {
-  const field: Field = { key: "gateway.spread_bps", label: "", input: { kind: "number", of: 2 } };
-  const before = { gateway: { spread_bps: 200, currency: "USD" } };
-  const { after } = edited([field], before, { [field.key]: "1.5" });
-  expect(after).toEqual({ gateway: { spread_bps: 150, currency: "USD" } });
-  expect(textOf(field, before)).toBe("2");
 });

@@ -2,21 +2,22 @@
 
 import { useState } from "react";
 import { useAction } from "@/api/action";
-import { exportSales, type Read, type Schemas, useList, useRead } from "@/api/panel";
+import { exportSales, type Read, type Schemas, useList } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
 import { poolNow } from "@/lib/clock";
 import { coin } from "@/lib/coin";
 import { download } from "@/lib/download";
-import { columns } from "@/lib/messages/panel";
+import { columns, frame } from "@/lib/messages/panel";
 import { gateways as words } from "@/lib/messages/panel-gateways";
 import { formatMoney, formatSalePrice, PROVIDERS, SALE_TONES } from "@/lib/sale";
 import { State } from "@/ui/badge";
 import { TextField } from "@/ui/field";
 import { Form, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
-import { Amount, Code, Fact, MinerLink } from "./parts";
+import { Code, Fact, MinerLink } from "./parts";
 import { type Column, List, Table } from "./table";
 
 type Sale = Schemas["SaleDetail"];
@@ -30,7 +31,7 @@ const unsettledRefunds = ({ refunds, currency }: Sale) =>
     .join(" + ");
 
 const COLUMNS: Column<Sale>[] = [
-  { name: words.sale, cell: ({ id, provider }) => `${id} (${PROVIDERS[provider]})` },
+  { name: words.sale, cell: ({ id, provider }) => `${PROVIDERS[provider]} #${id}` },
   { name: columns.address, cell: ({ address }) => <MinerLink address={address} /> },
   { name: columns.state, cell: (sale) => <SaleState sale={sale} /> },
   { name: columns.amount, isNumber: true, cell: (sale) => <Amount atomic={sale.amount_atomic} /> },
@@ -38,36 +39,22 @@ const COLUMNS: Column<Sale>[] = [
   { name: columns.when, isNumber: true, cell: (sale) => <When at_ms={sale.changed_at_ms} /> },
 ];
 
-/** Shows nothing in a pool that has never offered a gateway. */
-export function Gateways() {
-  const { data: status } = useRead("/gateways");
-  if (!status?.gateways) return null;
-  const { gateways, open_sales, refunded_sales = [], budget } = status;
+type Status = Read<"/gateways">;
+
+const needsDecision = (sale: Sale) => sale.awaits_approval || sale.status === "unknown";
+
+/** False in a pool that has never offered a gateway. */
+export function hasGateways({ gateways, open_sales, refunded_sales = [], budget }: Status) {
   const rows = gateways.length + open_sales.length + refunded_sales.length;
-  if (rows === 0 && budget.bought_atomic === "0") return null;
+  return rows > 0 || budget.bought_atomic !== "0";
+}
+
+/** The payments that wait for an operator. */
+export function PaymentDecisions({ status }: { status: Status }) {
+  const { open_sales, refunded_sales = [] } = status;
   return (
     <>
-      <Panel title={words.title}>
-        <div className="grid gap-x-12 gap-y-4 md:grid-cols-2">
-          <div className="flex min-w-0 flex-col gap-4">
-            {gateways.map((gateway) => (
-              <Gateway key={gateway.provider} gateway={gateway} />
-            ))}
-          </div>
-          <Budget status={status} />
-        </div>
-      </Panel>
-      <Panel title={words.open} flush>
-        <Table
-          rows={open_sales}
-          empty={words.noOpen}
-          keyOf={(sale) => sale.id}
-          columns={[
-            ...COLUMNS,
-            { name: columns.actions, isNumber: true, cell: (sale) => <Decisions sale={sale} /> },
-          ]}
-        />
-      </Panel>
+      <OpenSales title={words.waiting} sales={open_sales.filter(needsDecision)} />
       {refunded_sales.length > 0 && (
         <Panel title={words.refunded} note={words.refundedNote} flush>
           <Table
@@ -77,8 +64,42 @@ export function Gateways() {
           />
         </Panel>
       )}
+    </>
+  );
+}
+
+export function Gateways({ status }: { status: Status }) {
+  return (
+    <>
+      <Panel>
+        <div className="grid gap-x-12 gap-y-4 md:grid-cols-2">
+          <div className="flex min-w-0 flex-col gap-4">
+            {status.gateways.map((gateway) => (
+              <Gateway key={gateway.provider} gateway={gateway} />
+            ))}
+          </div>
+          <Budget status={status} />
+        </div>
+      </Panel>
+      <OpenSales title={words.open} sales={status.open_sales.filter((it) => !needsDecision(it))} />
       <History />
     </>
+  );
+}
+
+function OpenSales({ title, sales }: { title: string; sales: Sale[] }) {
+  if (sales.length === 0) return null;
+  return (
+    <Panel title={title} flush>
+      <Table
+        rows={sales}
+        keyOf={(sale) => sale.id}
+        columns={[
+          ...COLUMNS,
+          { name: columns.actions, isNumber: true, cell: (sale) => <Decisions sale={sale} /> },
+        ]}
+      />
+    </Panel>
   );
 }
 
@@ -113,7 +134,7 @@ function Gateway({ gateway }: { gateway: Schemas["GatewayState"] }) {
   );
 }
 
-function Budget({ status: { terms, budget } }: { status: Read<"/gateways"> }) {
+function Budget({ status: { terms, budget } }: { status: Status }) {
   return (
     <dl>
       {terms && (
@@ -164,6 +185,7 @@ function Decisions({ sale }: { sale: Sale }) {
           {...words.approve(id, sum, paymentOf(sale))}
           about={address}
           kind="primary"
+          defaultReason={frame.approved}
           body={() => ({ sale_id: id })}
         />
       )}

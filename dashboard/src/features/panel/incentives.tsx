@@ -8,8 +8,9 @@ import { formatCount, formatPercent } from "@/lib/number";
 import { Button, IconButton } from "@/ui/button";
 import { Problem } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { ADDRESS, type RulesDraft, restFields, rulesOf, TIER } from "./incentive-fields";
-import { Amount, Fact } from "./parts";
+import { Fact } from "./parts";
 import type { Field, PoolSettings, Typed } from "./setting-fields";
 import { Inputs } from "./setting-inputs";
 

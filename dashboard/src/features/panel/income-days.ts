@@ -1,14 +1,23 @@
 // The pages of income as one row per day, and as CSV.
 
-import type { Schemas } from "@/api/panel";
-import { atomicPerCoin } from "@/lib/amount";
+import { type Schemas, useIncome } from "@/api/panel";
 import { coin } from "@/lib/coin";
 import { income as words } from "@/lib/messages/panel-finance";
 import { SPAN } from "@/lib/time";
+import { useOperator } from "./change";
+import { fixed } from "./units";
 
 export type Amounts = Record<keyof typeof words.columns, bigint>;
 export type Day = Amounts & { day: number };
 export const COLUMNS = Object.keys(words.columns) as (keyof Amounts)[];
+
+/** The income of the last `count` days, including today. */
+export function useDays(count: number, coinName?: string) {
+  const today = Math.floor(useOperator().now_ms / SPAN.DAY);
+  const first = Math.max(0, today - count + 1);
+  const query = useIncome(first * SPAN.DAY, coinName);
+  return { ...query, data: query.data && daysOf(query.data, first, today) };
+}
 
 export function total(rows: readonly Record<keyof Amounts, string | bigint>[]): Amounts {
   const sum = (key: keyof Amounts) => rows.reduce((all, row) => all + BigInt(row[key]), 0n);
@@ -24,6 +33,12 @@ export function daysOf(parts: Schemas["IncomeDay"][], first: number, last: numbe
   });
 }
 
+/** Without the days before the first income, which would fill a new pool's chart. A week stays. */
+export function drawnDays(days: Day[]): Day[] {
+  const first = days.findIndex((day) => day.net_atomic !== 0n);
+  return days.slice(Math.max(0, Math.min(first, days.length - 7)));
+}
+
 export const isoDate = (day: number) => new Date(day * SPAN.DAY).toISOString().slice(0, 10);
 
 export function csvOf(days: Day[]): string {
@@ -36,6 +51,5 @@ export function csvOf(days: Day[]): string {
 }
 
 function decimal(atomic: bigint): string {
-  if (atomic < 0n) return `-${decimal(-atomic)}`;
-  return `${atomic / atomicPerCoin()}.${String(atomic % atomicPerCoin()).padStart(coin.decimals, "0")}`;
+  return atomic < 0n ? `-${decimal(-atomic)}` : fixed(atomic, coin.decimals);
 }

@@ -1,64 +1,47 @@
 import { fireEvent, screen } from "@testing-library/react";
 import type { ReactNode } from "react";
-import { expect, test, vi } from "vitest";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { expect, test } from "vitest";
+import { renderPanel, set, submit } from "@/testing/panel";
+import type { Answers } from "@/testing/render";
 import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
-import { Changes } from "./change";
 import { AdjustButton, MoveButton } from "./funds";
 import { Strays } from "./strays";
-
-vi.mock("./parts", async (original) => ({
-  ...(await original<object>()),
-  usePlace: () => ({ q: "" }),
-  Search: () => null,
-}));
 
 const MINER = vectors.integrated[0]?.address ?? "";
 
 /** Renders for an owner, and returns a function that submits the dialog and gives the request. */
 function renderAsOwner(element: ReactNode, responses: Answers = {}) {
-  const requests = serve({ "POST /admin/v1/": { change: "funds_moved" }, ...responses });
-  const operator = {
-    name: "owner",
-    role: "owner" as const,
-    has_second_factor: true,
-    setting_fields: [],
-    site_url: null,
-    may_post: ["funds/move", "funds/reverse", "blocks/distribution"].map((at) => `/admin/v1/${at}`),
-    now_ms: 0,
-  };
-  renderPage(<Changes operator={operator}>{element}</Changes>, "/panel");
+  const { requests } = renderPanel(element, {
+    "POST /admin/v1/": { change: "funds_moved" },
+    ...responses,
+  });
   return async () => {
-    set("Reason", "checked");
-    fireEvent.submit(screen.getByLabelText("Reason"));
+    submit();
     await screen.findByText("Funds moved", { selector: "[role=status] *" });
     return requests.find(({ method }) => method === "POST")?.body;
   };
 }
 
-const set = (label: string, value: string) =>
-  fireEvent.change(screen.getByLabelText(label), { target: { value } });
-
 test("a deposit is checked against the wallet unless the box is ticked for it", async () => {
-  const submit = renderAsOwner(<MoveButton />);
+  const send = renderAsOwner(<MoveButton />);
   fireEvent.click(await screen.findByText("Move funds"));
   set("From", "deposits");
   fireEvent.click(screen.getByLabelText("Skip the wallet balance check"));
   set("From", "reserve");
   set("From", "deposits");
   set("Amount (XEL)", "2");
-  expect(await submit()).toMatchObject({ from: "deposits", to: "reserve", is_forced: false });
+  expect(await send()).toMatchObject({ from: "deposits", to: "reserve", is_forced: false });
 });
 
 test("a debit moves from the miner's balance, and into debt only when allowed", async () => {
-  const submit = renderAsOwner(<AdjustButton address={MINER} />);
+  const send = renderAsOwner(<AdjustButton address={MINER} />);
   fireEvent.click(await screen.findByText("Adjust balance"));
   set("Adjustment", "debit");
   set("To", "reserve");
   set("Amount (XEL)", "0,5");
   fireEvent.click(screen.getByLabelText("Record any amount above the balance as debt"));
-  expect(await submit()).toEqual({
+  expect(await send()).toEqual({
     from: "mature",
     to: "reserve",
     miner: MINER,
@@ -74,10 +57,10 @@ test("the audit log offers to reverse only the moves that are not reversed yet",
     { ...move, index: 9, about: "200000000 from deposits to bonus" },
     { ...move, index: 7, about: "5 from deposits to bonus", reversed_at_index: 8 },
   ];
-  const submit = renderAsOwner(<Audit />, { "/admin/v1/changes": { items } });
+  const send = renderAsOwner(<Audit />, { "/admin/v1/changes": { items } });
   await screen.findByText("Reversed");
   fireEvent.click(screen.getByText("Reverse"));
-  expect(await submit()).toEqual({ index: 9, reason: "checked" });
+  expect(await send()).toEqual({ index: 9, reason: "checked" });
 });
 
 test("the audit log shows amounts, accounts and durations in readable form", async () => {
@@ -88,14 +71,14 @@ test("the audit log shows amounts, accounts and durations in readable form", asy
     { ...entry, index: 6, change: "time_rewound", about: "by 604800 s" },
   ];
   renderAsOwner(<Audit />, { "/admin/v1/changes": { items } });
-  await screen.findByText("0.4343 XEL from PPLNS fees to Bonus pool");
+  await screen.findByText("0.4343 XEL from PPLNS fee balance to Bonus pool");
   screen.getByText("move 7: 0.00000005 XEL from Deposits to Reserve");
   screen.getByText("by 7 d");
 });
 
 test("a stray block shows who would be credited before it is distributed", async () => {
   const hash = "ab".repeat(32);
-  const submit = renderAsOwner(<Strays />, {
+  const send = renderAsOwner(<Strays />, {
     "/admin/v1/blocks/stray": { blocks: [{ hash, height: 5, amount_atomic: "300000000" }] },
     "GET /admin/v1/blocks/distribution": {
       mined_at_ms: 0,
@@ -109,5 +92,5 @@ test("a stray block shows who would be credited before it is distributed", async
   fireEvent.click(await screen.findByText("Distribute"));
   await screen.findByTitle(MINER);
   await screen.findByText(/^1(\.0+)? XEL of this was already paid before the restore/);
-  expect(await submit()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
+  expect(await send()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
 });

@@ -1,24 +1,29 @@
-// The pool's fees and income, the ledger's accounts and the reserve.
+// The pool's fees, income and price, the ledger's accounts and the reserve.
 
 import { useState } from "react";
 import { type Schemas, useRead } from "@/api/panel";
-import { formatAmount } from "@/lib/amount";
+import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { money as words } from "@/lib/messages/panel";
 import { accountList } from "@/lib/messages/panel-finance";
 import { formatPercent } from "@/lib/number";
 import { State } from "@/ui/badge";
+import { Disclosure } from "@/ui/disclosure";
 import { CheckField } from "@/ui/field";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { StatSheet } from "@/ui/stat";
 import { Fees } from "./fees";
-import { Amount, accountName, MoveButton } from "./funds";
+import { accountName, MoveButton } from "./funds";
 import { Income } from "./income";
-import { Fact } from "./parts";
+import { Fact, usePlace } from "./parts";
+import { Price } from "./price";
 import { Strays } from "./strays";
 
-const OF_MINERS = [
+type Account = Schemas["AccountName"];
+
+const OF_MINERS: Account[] = [
   "mature",
   "in_flight",
   "undistributed",
@@ -29,31 +34,39 @@ const OF_MINERS = [
   "sold",
 ];
 /** The books have them below zero, so that the sum of all is zero. */
-const SOURCES = ["income", "expected", "deposits", "reconciled", "debt", "exchanged"];
+const SOURCES: Account[] = ["income", "expected", "deposits", "reconciled", "debt", "exchanged"];
 const TONES = { safe: "good", low: "warn", exhausted: "bad", stopped: "bad" } as const;
 
-function groupOf(account: string): string {
+function groupOf(account: Account): string {
   if (SOURCES.includes(account)) return "sources";
   return OF_MINERS.includes(account) ? "miners" : "pool";
 }
 
 export function Money() {
+  const query = useRead("/accounts");
+  const { tab } = usePlace();
   return (
     <>
       <PageTitle title={words.title}>
         <MoveButton />
       </PageTitle>
+      {/* A link from the to-do list leads to one part, which then comes first. */}
+      {tab === "price" && <Price />}
+      {tab === "strays" && <Strays />}
       <Fees />
+      {query.data?.reserve && <Reserve {...query.data.reserve} />}
       <Income />
-      <Loaded query={useRead("/accounts")} skeleton={<RowsSkeleton rows={8} cells={1} />}>
-        {({ accounts, reserve }) => (
-          <>
-            {reserve && <Reserve {...reserve} />}
-            <Accounts accounts={accounts} />
-          </>
-        )}
-      </Loaded>
-      <Strays />
+      {tab !== "price" && <Price />}
+      <Disclosure title={accountList.title}>
+        <Loaded query={query} skeleton={<RowsSkeleton rows={8} cells={1} />}>
+          {({ accounts }) => <Accounts accounts={accounts} />}
+        </Loaded>
+      </Disclosure>
+      {tab !== "strays" && (
+        <Disclosure title={words.strays} className="-mt-3">
+          <Strays />
+        </Disclosure>
+      )}
     </>
   );
 }
@@ -64,7 +77,7 @@ function Accounts({ accounts }: { accounts: Schemas["AccountAmount"][] }) {
   return (
     <>
       <CheckField label={accountList.showZero} isOn={showsZero} onChange={setShowsZero} />
-      <div className="grid gap-4 md:grid-cols-2">
+      <div className="my-2 grid gap-4 md:grid-cols-2">
         {Object.entries(words.groups).map(([group, title]) => {
           const rows = shown.filter(({ account }) => groupOf(account) === group);
           if (rows.length === 0) return null;
@@ -86,10 +99,7 @@ function Accounts({ accounts }: { accounts: Schemas["AccountAmount"][] }) {
 }
 
 function Reserve({ level, held_atomic, required_atomic, ruin_per_million }: Schemas["Reserve"]) {
-  const figure = (atomic: string) => ({
-    value: formatAmount(atomic, { digits: 2 }),
-    unit: coin.symbol,
-  });
+  const figure = (atomic: string) => ({ value: formatShortAmount(atomic), unit: coin.symbol });
   return (
     <StatSheet
       stats={[

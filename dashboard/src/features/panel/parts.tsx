@@ -4,21 +4,23 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { ArrowLeft } from "lucide-react";
 import type { ReactNode } from "react";
 import { shortAddress } from "@/lib/address";
-import { formatAmount } from "@/lib/amount";
-import { coin } from "@/lib/coin";
+import { atomicPerCoin, formatShortAmount } from "@/lib/amount";
+import { coin, prefixOf } from "@/lib/coin";
+import { formatFiat, type Price, toFiat } from "@/lib/fiat";
 import { money, frame as words } from "@/lib/messages/panel";
 import { trimmed } from "@/lib/typed";
 import { Button, buttonClass } from "@/ui/button";
 import { TextField } from "@/ui/field";
 
-/** An amount with every digit: operators compare them. */
-export function Amount({ atomic }: { atomic: string | bigint }) {
-  return (
-    <span className="whitespace-nowrap">
-      {formatAmount(atomic, { digits: coin.decimals })}{" "}
-      <span className="text-muted">{coin.symbol}</span>
-    </span>
-  );
+/** An amount and its fiat value, as a figure. It is undefined while it loads. */
+export function figureOf(atomic: bigint | undefined, price: Price | null | undefined, of = coin) {
+  if (atomic === undefined) return { value: undefined };
+  const coins = Number(atomic) / Number(atomicPerCoin(of.decimals));
+  return {
+    value: formatShortAmount(atomic, { of }),
+    unit: of.symbol,
+    note: price ? `≈ ${formatFiat(toFiat(coins, price), price.currency)}` : undefined,
+  };
 }
 
 /** The form's field "amount", in coins. */
@@ -50,6 +52,26 @@ export function MinerLink({ address, isWhole = false }: { address: string; isWho
   );
 }
 
+/** A link to a section in the panel of any coin. Another coin's panel is a page load of its own. */
+export function SectionLink({
+  section,
+  tab,
+  coinName,
+  ...rest
+}: {
+  section: string;
+  tab?: string;
+  coinName: string | null | undefined;
+  className: string;
+  children: ReactNode;
+}) {
+  return coinName && coinName !== coin.name ? (
+    <a href={`${prefixOf(coinName)}/panel/${section}${tab ? `?tab=${tab}` : ""}`} {...rest} />
+  ) : (
+    <Link to="/panel/$section" params={{ section }} search={{ tab }} {...rest} />
+  );
+}
+
 export function Back({ children }: { children: ReactNode }) {
   return (
     <Link to="." search={{}} activeOptions={{ exact: true }} className={buttonClass("quiet")}>
@@ -69,10 +91,10 @@ export function Fact({ name, children }: { name: ReactNode; children: ReactNode 
   );
 }
 
-/** What is searched for and what is opened, which the address keeps. */
-export function usePlace(): { q: string; id: string | undefined } {
-  const { q = "", id } = useSearch({ from: "/panel" });
-  return { q, id };
+/** The search text, the open item and the open tab, which the URL keeps. */
+export function usePlace(): { q: string; id: string | undefined; tab: string | undefined } {
+  const { q = "", id, tab } = useSearch({ strict: false });
+  return { q, id, tab };
 }
 
 export function Search({ label }: { label: string }) {

@@ -3,7 +3,8 @@
 import type { Schemas } from "@/api/panel";
 import { columns, payouts as words } from "@/lib/messages/panel";
 import { State } from "@/ui/badge";
-import { Amount, MinerLink } from "./parts";
+import { Amount } from "@/ui/pool/amount";
+import { MinerLink } from "./parts";
 import { Table } from "./table";
 
 const TONES = {

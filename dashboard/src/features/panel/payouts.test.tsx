@@ -1,52 +1,57 @@
-import { fireEvent, screen, within } from "@testing-library/react";
+import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import { expect, test } from "vitest";
-import { problem, renderPage, serve } from "@/testing/render";
-import { Changes } from "./change";
+import { renderPanel, submit } from "@/testing/panel";
+import { problem } from "@/testing/render";
 import { Payouts } from "./payouts";
 
-test("an approval is of the payout that was shown at the click, also when another is open by then", async () => {
+function show(debit_atomic = "100000000") {
   const payout = {
     id: 7,
     status: "reserved",
     awaits_approval: true,
-    payees: 0,
-    transfer_atomic: "5",
+    payees: 2,
+    debit_atomic,
+    transfer_atomic: "100000000",
     transfers: [],
     variants: [],
   };
-  const asked = serve({
-    "/admin/v1/": { items: [] },
-    "/admin/v1/status": () => ({
-      open_payout: payout,
-      approvals: [],
-      approvals_needed: 1,
-      payouts_paused_reason: null,
-    }),
-    "POST /admin/v1/payouts/approve": problem(409, "refused", "payout 7 is not open"),
-  });
-  const operator = {
-    name: "teller",
-    role: "cashier" as const,
-    has_second_factor: true,
-    setting_fields: [],
-    site_url: null,
-    may_post: ["/admin/v1/payouts/approve"],
-    now_ms: 0,
+  const status = {
+    open_payout: payout,
+    approvals: [],
+    approvals_needed: 1,
+    payouts_paused_reason: null,
   };
-  const { queryClient } = renderPage(
-    <Changes operator={operator}>
-      <Payouts />
-    </Changes>,
-  );
+  const responses = {
+    "/admin/v1/status": () => status,
+    "/admin/v1/gateways": 404,
+    "/admin/v1/payouts": { items: [] },
+    "POST /admin/v1/payouts/approve": problem(409, "refused", "payout 7 is not open"),
+  };
+  const operator = { may_post: ["/admin/v1/payouts/approve"] };
+  return { payout, ...renderPanel(<Payouts />, responses, { operator }) };
+}
+
+test("an approval is of the payout that was shown at the click, also when another is open by then", async () => {
+  const { payout, queryClient, posted } = show();
   fireEvent.click(await screen.findByText("Approve"));
   expect(screen.queryByText("Reject")).toBeNull();
   payout.id = 8;
   await queryClient.invalidateQueries();
   await screen.findByText("Payout 8");
-  const dialog = within(screen.getByLabelText("Approve payout 7"));
-  fireEvent.change(dialog.getByLabelText("Reason"), { target: { value: " checked " } });
-  fireEvent.click(dialog.getByText("Approve"));
-  await dialog.findByText(/payout 7 is not open/i);
-  const sent = asked.filter(({ method }) => method === "POST").map(({ body }) => body);
-  expect(sent).toEqual([{ payout_id: 7, reason: "checked" }]);
+  submit(" checked ");
+  await within(screen.getByLabelText("Approve payout 7")).findByRole("alert");
+  expect(posted("/payouts/approve")).toEqual([{ payout_id: 7, reason: "checked" }]);
+});
+
+test.each([
+  ["100000000", "The pool pays the network fee."],
+  ["100025000", "With the network fee, 1.00025 XEL is debited from their balances."],
+])("an approval with a debit of %s explains the fee and needs no reason", async (debit, fee) => {
+  const { posted } = show(debit);
+  fireEvent.click(await screen.findByText("Approve"));
+  const dialog = screen.getByLabelText("Approve payout 7");
+  expect(dialog.textContent).toContain(`1.00 XEL to 2 recipients. ${fee}`);
+  fireEvent.click(within(dialog).getByText("Approve"));
+  const request = { payout_id: 7, reason: "Approved in the panel" };
+  await waitFor(() => expect(posted("/payouts/approve")).toEqual([request]));
 });

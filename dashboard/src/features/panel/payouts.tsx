@@ -1,44 +1,60 @@
-// The open payouts and what operators decide about each, and the earlier ones.
+// What awaits a decision, the other open payouts, and tabs for the rest.
 
-import { lazy, Suspense } from "react";
 import { type Read, type Schemas, useList, useRead } from "@/api/panel";
 import { formatAmount } from "@/lib/amount";
-import { columns, payouts as words } from "@/lib/messages/panel";
+import { columns, frame, payouts as words } from "@/lib/messages/panel";
+import { gateways as gatewayWords } from "@/lib/messages/panel-gateways";
 import { State } from "@/ui/badge";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
+import { Gateways, hasGateways, PaymentDecisions } from "./gateways";
 import { Holds } from "./holds";
-import { Amount, Code, Fact } from "./parts";
+import { Code, Fact } from "./parts";
 import { Payees, PayoutState } from "./payees";
+import { SectionTabs } from "./section-tabs";
 import { NextPayout } from "./simulation";
 import { List } from "./table";
-
-const Gateways = lazy(async () => ({ default: (await import("./gateways")).Gateways }));
+import { openPayoutsOf } from "./tasks";
 
 type Status = Read<"/status">;
 
 export function Payouts() {
+  const query = useRead("/status");
+  const gateways = useRead("/gateways").data;
+  const open = query.data ? openPayoutsOf(query.data) : [];
+  const cards = (awaitsApproval: boolean) =>
+    open
+      .filter((payout) => payout.awaits_approval === awaitsApproval)
+      .map((payout) => <Open key={payout.id} payout={payout} />);
   return (
     <>
       <PageTitle title={words.title} />
-      <Loaded query={useRead("/status")} skeleton={<RowsSkeleton rows={3} />}>
-        {(status) => (
-          <>
-            <Pause status={status} />
-            {openPayoutsOf(status).map((payout) => (
-              <Open key={payout.id} payout={payout} />
-            ))}
-          </>
-        )}
+      {cards(true)}
+      {gateways && <PaymentDecisions status={gateways} />}
+      <Loaded query={query} skeleton={<RowsSkeleton rows={1} />}>
+        {(status) => <Pause status={status} />}
       </Loaded>
-      <NextPayout />
-      <Holds />
-      <History />
-      <Suspense>
-        <Gateways />
-      </Suspense>
+      {cards(false)}
+      <SectionTabs
+        label={words.title}
+        tabs={[
+          { value: "history", name: words.history, content: () => <History /> },
+          { value: "next", name: words.next, content: () => <NextPayout /> },
+          { value: "holds", name: words.holds, content: () => <Holds /> },
+          ...(gateways && hasGateways(gateways)
+            ? [
+                {
+                  value: "gateways",
+                  name: gatewayWords.tab,
+                  content: () => <Gateways status={gateways} />,
+                },
+              ]
+            : []),
+        ]}
+      />
     </>
   );
 }
@@ -62,25 +78,24 @@ function Pause({ status }: { status: Status }) {
   );
 }
 
-/** Behind a load balancer, a node of an earlier release can respond. It has no list. */
-function openPayoutsOf(status: Status): Schemas["OpenPayout"][] {
-  const { open_payouts, open_payout, approvals, approvals_needed } = status;
-  return open_payouts ?? (open_payout ? [{ ...open_payout, approvals, approvals_needed }] : []);
-}
-
 function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
   const { id, awaits_approval, approvals, approvals_needed } = payout;
   const { name } = useOperator();
   const hasApproved = approvals.some(({ author }) => author === name);
   const sum = words.sum(formatAmount(payout.transfer_atomic), payout.payees);
+  const fee =
+    payout.debit_atomic === payout.transfer_atomic
+      ? words.poolPaysFee
+      : words.minersPayFee(formatAmount(payout.debit_atomic));
   const body = () => ({ payout_id: id });
   const actions = awaits_approval ? (
     <>
       {!hasApproved && (
         <ChangeButton
           path="/payouts/approve"
-          {...words.approve(id, sum, approvals.length + 1 >= approvals_needed)}
+          {...words.approve(id, `${sum}. ${fee}`, approvals.length + 1 >= approvals_needed)}
           kind="primary"
+          defaultReason={frame.approved}
           body={body}
         />
       )}
@@ -98,11 +113,11 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
     )
   );
   return (
-    <Panel title={words.number(id)} note={sum} actions={actions} flush>
+    <Panel title={words.number(id)} note={`${sum}. ${fee}`} actions={actions} flush>
       <div className="space-y-1 border-b border-line px-5 py-3 text-[0.92rem] max-sm:px-4">
         <p className="flex flex-wrap gap-x-4">
           <PayoutState payout={payout} />
-          {approvals_needed > 0 && (
+          {approvals_needed > 1 && (
             <span>{words.approvals(approvals.length, approvals_needed)}</span>
           )}
           {awaits_approval && hasApproved && <span className="text-muted">{words.another}</span>}
@@ -128,7 +143,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
 
 function History() {
   return (
-    <Panel title={words.history} flush>
+    <Panel flush>
       <List
         list={useList("/payouts", { limit: 10 }, (page) => page.items)}
         empty={words.noHistory}

@@ -47,3 +47,23 @@ test.each([
 ])("%s of %d is shown as %j", (key, value, text) => {
   expect(shown({ key, label: "It", input: number(3) }, { [key]: value })).toBe(text);
 });
+
+test.each<[string, string, number | string]>([
+  ["USD", "500", 50_000],
+  ["USD", " 0,25 ", 25],
+  ["USD", "$1,234.50", 123_450],
+  ["USD", "1 234,5 usd", 123_450],
+  ["USD", "19.99", 1_999],
+  ["JPY", "¥1,500", 1_500],
+  ["JPY", "500.00", 500],
+  ["JPY", "0,5", "Enter a whole number."],
+  ["USD", "0.255", "Enter at most 2 decimal places."],
+  ["USD", "1,000", "This number is ambiguous. Enter 1000 or 1.0."],
+  ["USD", "1,234", "This number is ambiguous. Enter 1234."],
+  ["EUR", "$5", "Enter a number of 0 or more, such as 12.5."],
+  ["USD", " ", "Enter a number of 0 or more, such as 12.5."],
+])("%s typed as %j gives %j", (currency, text, result) => {
+  const field: Field = { key: "it", label: "", input: { kind: "money" }, wholeCurrencies: ["JPY"] };
+  const { after, errors } = edited([field], { gateway: { currency } }, { it: text });
+  expect(errors.it ?? after.it).toBe(result);
+});

@@ -5,9 +5,10 @@ import { checkAddress } from "@/lib/address";
 import { coin } from "@/lib/coin";
 import { settings as words } from "@/lib/messages/panel";
 import { recipients } from "@/lib/messages/panel-finance";
+import { formatMoney } from "@/lib/sale";
 import { formatDuration, SPAN } from "@/lib/time";
 import { trimmed } from "@/lib/typed";
-import { atomicOf, exact, hashrateOf, scaled, unscaled } from "./units";
+import { atomicOf, exact, fiatOf, fixed, hashrateOf, scaled, unscaled } from "./units";
 
 export type PoolSettings = Schemas["AdminSettings"];
 export type Field = {
@@ -15,10 +16,14 @@ export type Field = {
   label: string;
   hint?: string;
   input: Schemas["Input"] | { kind: "hashrate" | "address" };
+  /** For money: the currencies that have no decimals. */
+  wholeCurrencies?: readonly string[];
 };
 export type Typed = Record<string, string>;
 /** A fee recipient as typed. The text of the setting is a JSON list of these. */
 export type Recipient = [address: string, percent: string];
+
+const CURRENCY = "gateway.currency";
 
 export const recipientRows = (text: string): Recipient[] => JSON.parse(text);
 
@@ -38,7 +43,14 @@ function store(settings: PoolSettings, key: string, value: unknown): void {
   settings[name] = inner ? { ...(settings[name] as PoolSettings), [inner]: value } : value;
 }
 
-export function textOf({ key, input }: Field, settings: PoolSettings): string {
+/** The currency of the settings' money. */
+export const currencyOf = (settings: PoolSettings) => String(valueAt(settings, CURRENCY) ?? "");
+
+const decimalsOf = ({ wholeCurrencies }: Field, settings: PoolSettings) =>
+  wholeCurrencies?.includes(currencyOf(settings)) ? 0 : 2;
+
+export function textOf(field: Field, settings: PoolSettings): string {
+  const { key, input } = field;
   if (input.kind === "recipients") {
     const shares = Object.entries((settings[key] ?? {}) as Record<string, number>).sort();
     return JSON.stringify(shares.map(([address, bps]) => [address, unscaled(BigInt(bps), 2)]));
@@ -46,12 +58,17 @@ export function textOf({ key, input }: Field, settings: PoolSettings): string {
   const text = String(valueAt(settings, key) ?? "");
   if (text === "") return text;
   if (input.kind === "number") return unscaled(BigInt(text), input.of);
+  if (input.kind === "money") return fixed(BigInt(text), decimalsOf(field, settings));
   if (input.kind === "hashrate") return unscaled(BigInt(text), 3);
   return input.kind.startsWith("amount") ? unscaled(BigInt(text), coin.decimals) : text;
 }
 
 /** Throws what is wrong with the text. */
-function read({ input }: Field, text: string): unknown {
+function read(field: Field, text: string, settings: PoolSettings): unknown {
+  const { key, input } = field;
+  if (key === CURRENCY) return trimmed(text).toUpperCase();
+  if (input.kind === "money")
+    return exact(fiatOf(text, currencyOf(settings), decimalsOf(field, settings)));
   if (input.kind === "number") return exact(scaled(text, input.of));
   if (input.kind === "amount_or_none" && trimmed(text) === "") return null;
   if (input.kind.startsWith("amount")) return atomicOf(text);
@@ -81,14 +98,18 @@ function sharesOf(rows: Recipient[]): Record<string, number> {
   return Object.fromEntries(shares);
 }
 
-/** The settings with what was typed; what nobody touched is sent back as it came. */
+/**
+ * The settings with what was typed; what nobody touched is sent back as it came. Money is read from
+ * its text even then, and after the currency: 5.00 USD must become 5 JPY as shown, not 500.
+ */
 export function edited(fields: Field[], before: PoolSettings, typed: Typed) {
   const after = { ...before };
   const errors: Typed = {};
-  for (const field of fields) {
-    const text = typed[field.key];
+  const isMoney = ({ input }: Field) => input.kind === "money";
+  for (const field of [...fields.filter((it) => !isMoney(it)), ...fields.filter(isMoney)]) {
+    const text = typed[field.key] ?? (isMoney(field) ? textOf(field, before) : undefined);
     try {
-      if (text !== undefined) store(after, field.key, read(field, text));
+      if (text !== undefined) store(after, field.key, read(field, text, after));
     } catch (error) {
       errors[field.key] = (error as Error).message;
     }
@@ -109,6 +130,7 @@ export function shown(field: Field, settings: PoolSettings): string {
     const lines = recipientRows(text).map((row) => recipients.line(...row));
     return lines.join(", ") || words.unset;
   }
+  if (field.input.kind === "money") return formatMoney(text, currencyOf(settings));
   const duration = durationText(field, text);
   if (duration) return `${text} (${duration})`;
   const choices = Object.entries(choicesOf(field) ?? {});

@@ -1,6 +1,7 @@
 // The inputs of some settings, side by side.
 
 import { SelectField, TextField } from "@/ui/field";
+import { Problem } from "@/ui/form";
 import { Options } from "./parts";
 import {
   choicesOf,
@@ -12,7 +13,11 @@ import {
 } from "./setting-fields";
 import { RecipientsInput } from "./setting-recipients";
 
-const SPANS: Record<string, string> = { address: "md:col-span-2", recipients: "col-span-full" };
+const SPANS: Record<string, string> = {
+  address: "md:col-span-2",
+  recipients: "col-span-full",
+  some_of: "col-span-full",
+};
 
 export function Inputs({
   fields,
@@ -77,6 +82,7 @@ function Input({
       <SelectField
         label={label}
         hint={hint}
+        error={error}
         value={text}
         onChange={(event) => onChange(event.target.value)}
       >
@@ -101,6 +107,7 @@ function Input({
         </label>
       ))}
       {hint && <p className="w-full text-sm text-muted">{hint}</p>}
+      <Problem>{error}</Problem>
     </fieldset>
   );
 }

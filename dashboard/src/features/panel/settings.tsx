@@ -1,30 +1,33 @@
 // The pool's settings. A change starts from those that were shown when the typing began, and the
-// server refuses it when they are no longer in force.
+// server rejects it when they are no longer in force.
 
 import { useBlocker } from "@tanstack/react-router";
 import { useState } from "react";
-import { useRead, useSettingsReview } from "@/api/panel";
+import { ApiError } from "@/api/client";
+import { type Done, useRead, useSettingsReview } from "@/api/panel";
 import { settings as words } from "@/lib/messages/panel";
 import { unsaved } from "@/lib/messages/panel-finance";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
-import { Warning } from "@/ui/form";
+import { Problem, Warning } from "@/ui/form";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { ChangeButton, useMay, useOperator } from "./change";
-import { draftOf, isOn, type RulesDraft, ruleLines, rulesOf } from "./incentive-fields";
+import { ChangeButton, useMay } from "./change";
+import { draftOf, isOn, type RulesDraft, rulesOf } from "./incentive-fields";
 import { Cost, IncentivesEditor } from "./incentives";
-import { Fact } from "./parts";
-import { edited, type Field, type PoolSettings, shown, type Typed } from "./setting-fields";
+import { SectionTabs } from "./section-tabs";
+import { currencyOf, edited, type Field, type PoolSettings, type Typed } from "./setting-fields";
 import { Inputs } from "./setting-inputs";
-import { Table } from "./table";
+import { Difference, differing, useFields, Values } from "./setting-review";
+import { isInUse, needsTwoApprovals, subjectOf } from "./setting-subjects";
 
-const useFields = () => useOperator().setting_fields;
+type Draft = { before: PoolSettings; typed: Typed; incentives?: RulesDraft };
+type Outcome = ReturnType<typeof useOutcome>;
 
 export function Settings() {
   return (
     <>
-      <PageTitle title={words.title} intro={words.intro} />
+      <PageTitle title={words.title} />
       <Loaded query={useRead("/settings")} skeleton={<RowsSkeleton rows={8} cells={1} />}>
         {({ settings }) =>
           settings ? <Editor inForce={settings} /> : <Empty title={words.notSetUp} />
@@ -34,105 +37,131 @@ export function Settings() {
   );
 }
 
-export function Difference({ before, after }: { before: PoolSettings; after: PoolSettings }) {
-  return (
-    <div className="-mx-5">
-      <Table
-        rows={differing(useFields(), before, after)}
-        empty={words.changed(0)}
-        keyOf={(row) => row.name}
-        columns={[
-          { name: words.setting, cell: (row) => row.name },
-          { name: words.before, cell: (row) => <span className="text-muted">{row.was}</span> },
-          { name: words.after, cell: (row) => <b className="font-semibold">{row.is}</b> },
-        ]}
-      />
-    </div>
-  );
-}
-
-export function Values({ settings, fields }: { settings: PoolSettings; fields?: Field[] }) {
-  const all = useFields();
-  return (
-    <dl className="[overflow-wrap:anywhere]">
-      {linesOf(fields ?? all, settings).map(([name, text]) => (
-        <Fact key={name} name={name}>
-          {text}
-        </Fact>
-      ))}
-    </dl>
-  );
-}
-
-type Draft = { before: PoolSettings; typed: Typed; incentives?: RulesDraft };
-
 function Editor({ inForce }: { inForce: PoolSettings }) {
   const mayChange = useMay("/settings");
-  const all = useFields();
   const [begun, setDraft] = useState<Draft | null>(null);
   const draft: Draft = begun ?? { before: inForce, typed: {} };
-  const { errors } = edited(all, draft.before, draft.typed);
-  const content = (fields: Field[]) => {
+  const outcome = useOutcome(draft);
+  const { after, errors } = outcome;
+  const withCurrency = (field: Field) =>
+    field.input.kind === "money"
+      ? { ...field, label: `${field.label} (${currencyOf(after)})` }
+      : field;
+  const inputs = (fields: Field[]) => {
     const kind = fields[0]?.input.kind;
     if (!mayChange || kind === "fixed") return <Values settings={inForce} fields={fields} />;
     return kind === "incentives" ? (
-      <IncentivesEditor
-        draft={draft.incentives ?? draftOf(draft.before)}
-        onChange={(incentives) => setDraft({ ...draft, incentives })}
-      />
+      <div className="flex flex-col gap-3">
+        <IncentivesEditor
+          draft={draft.incentives ?? draftOf(draft.before)}
+          onChange={(incentives) => setDraft({ ...draft, incentives })}
+        />
+        <Problem>{errors.incentives}</Problem>
+      </div>
     ) : (
       <Inputs
         {...draft}
-        fields={fields}
+        fields={fields.map(withCurrency)}
         errors={errors}
         onChange={(typed) => setDraft({ ...draft, typed })}
       />
     );
   };
+  const tabs = Object.entries(words.subjects).map(([value, name]) => {
+    const fields = outcome.fields.filter(({ key }) => subjectOf(key) === value);
+    const groups = [...new Set(fields.map((field) => field.group))];
+    const content = () =>
+      groups.map((group) => (
+        <Panel key={group} title={groups.length > 1 && group}>
+          {inputs(fields.filter((field) => field.group === group))}
+        </Panel>
+      ));
+    return { value, name, content };
+  });
   return (
     <>
-      {[...new Set(all.map((field) => field.group))].map((group) => (
-        <Panel key={group} title={group}>
-          {content(all.filter((field) => field.group === group))}
-        </Panel>
-      ))}
-      {begun && <Review {...draft} inForce={inForce} onEnd={() => setDraft(null)} />}
+      {mayChange && needsTwoApprovals(inForce) && (
+        <p className="-mt-2 text-muted">{words.twoApprovals}</p>
+      )}
+      <SectionTabs label={words.title} tabs={tabs} />
+      {begun && (
+        <Review {...outcome} draft={draft} inForce={inForce} onEnd={() => setDraft(null)} />
+      )}
     </>
   );
 }
 
+/** The settings that a draft gives, and its errors by key. Hidden fields keep their values. */
+function useOutcome({ before, typed, incentives }: Draft) {
+  const all = useFields();
+  const switches = edited(all, before, typed).after;
+  const fields = all.filter(({ key }) => isInUse(key, switches));
+  const { after, errors } = edited(fields, before, typed);
+  const rules = incentives && rulesOf(incentives);
+  if (rules) after.incentives = rules.rules;
+  if (rules?.isWrong) errors.incentives = "";
+  const changes = differing(all, before, after).length;
+  const needsReview = changes > 0 && Object.keys(errors).length === 0;
+  const review = useSettingsReview(after, needsReview);
+  // A value that the node cannot even parse, such as a number beyond its type, fails the request.
+  const rejected =
+    review.error instanceof ApiError && review.error.code === "bad_body"
+      ? [{ field: null, problem: review.error.message, is_restricted: false }]
+      : (review.data?.errors ?? []);
+  for (const error of needsReview ? rejected : []) errors[keyOf(error)] = sentenceOf(error);
+  return { fields, after, errors, changes, isChecking: needsReview && review.isFetching };
+}
+
+type Rejection = Done<"/settings/review">["errors"][number];
+
+/** The form has one field for all incentives. */
+const keyOf = ({ field }: Rejection) => (field ?? "").replace(/^incentives\..*/, "incentives");
+
+function sentenceOf({ field, problem, is_restricted }: Rejection): string {
+  const sentence = `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`;
+  return is_restricted ? sentence.replaceAll("`", "") : (words.limits[field ?? ""] ?? sentence);
+}
+
 function Review({
+  draft,
   inForce,
   onEnd,
-  ...draft
-}: Draft & { inForce: PoolSettings; onEnd: () => void }) {
-  const fields = useFields();
+  after,
+  errors,
+  changes,
+  fields,
+  isChecking,
+}: Outcome & { draft: Draft; inForce: PoolSettings; onEnd: () => void }) {
   const { before } = draft;
-  const { after, isWrong } = outcome(fields, draft);
-  const changes = differing(fields, before, after).length;
-  const obstacle =
-    (differing(fields, before, inForce).length > 0 && words.overtaken) || (isWrong && words.mend);
+  const isOvertaken = differing(useFields(), before, inForce).length > 0;
+  const [invalid] = Object.keys(errors).map((key) => {
+    const label = fields.find((field) => field.key === key)?.label;
+    return label ? words.invalid(label, words.subjects[subjectOf(key)]) : errors[key];
+  });
+  const obstacle = isOvertaken ? words.overtaken : invalid;
   return (
-    <div className="panel sticky bottom-3 flex items-center gap-2 border-line-strong px-4 py-2.5 shadow-lg">
-      <p className="mr-auto font-medium">{obstacle || words.changed(changes)}</p>
-      {(isWrong || changes > 0) && <LeaveGuard />}
+    <div className="panel sticky bottom-3 flex flex-wrap items-center justify-end gap-2 border-line-strong px-4 py-2.5 shadow-lg">
+      <p role="status" className="flex-1 basis-40 font-medium">
+        {obstacle ?? words.changed(changes)}
+      </p>
+      {(invalid || changes > 0) && <LeaveGuard />}
       <Button kind="quiet" onClick={onEnd}>
         {words.discard}
       </Button>
-      {!obstacle && changes > 0 && (
-        <ChangeButton
-          path="/settings"
-          {...words.review}
-          kind="primary"
-          wide
-          body={() => ({ settings: after, replaces: before })}
-          onDone={onEnd}
-        >
-          <Warnings settings={after} />
-          <Difference before={before} after={after} />
-          {draft.incentives && isOn(after) && <Cost settings={after} />}
-        </ChangeButton>
-      )}
+      <ChangeButton
+        path="/settings"
+        {...words.review}
+        kind="primary"
+        wide
+        disabled={Boolean(obstacle) || isChecking || changes === 0}
+        body={() => ({ settings: after, replaces: before })}
+        onDone={onEnd}
+      >
+        <Warnings settings={after} />
+        <Difference before={before} after={after} />
+        {draft.incentives && isOn(after) && <Cost settings={after} />}
+        <p className="text-sm text-muted">{words.updateFiles}</p>
+      </ChangeButton>
     </div>
   );
 }
@@ -169,27 +198,4 @@ function LeaveGuard() {
       </div>
     </Dialog>
   );
-}
-
-function outcome(fields: Field[], { before, typed, incentives }: Draft) {
-  const { after, errors } = edited(fields, before, typed);
-  const read = incentives && rulesOf(incentives);
-  if (read) after.incentives = read.rules;
-  return { after, isWrong: read?.isWrong || Object.keys(errors).length > 0 };
-}
-
-function linesOf(fields: Field[], settings: PoolSettings): [name: string, text: string][] {
-  return fields.flatMap((field): [string, string][] =>
-    field.input.kind === "incentives"
-      ? ruleLines(settings)
-      : [[field.label, shown(field, settings)]],
-  );
-}
-
-function differing(fields: Field[], before: PoolSettings, after: PoolSettings) {
-  const was = new Map(linesOf(fields, before));
-  const is = new Map(linesOf(fields, after));
-  return [...new Set([...is.keys(), ...was.keys()])]
-    .map((name) => ({ name, was: was.get(name) ?? words.unset, is: is.get(name) ?? words.unset }))
-    .filter((row) => row.was !== row.is);
 }

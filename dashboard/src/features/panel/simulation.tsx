@@ -7,8 +7,9 @@ import { columns, payouts as words } from "@/lib/messages/panel";
 import { Button } from "@/ui/button";
 import { Problem, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
-import { Amount, MinerLink } from "./parts";
+import { MinerLink } from "./parts";
 import { Payees } from "./payees";
 import { Table } from "./table";
 

@@ -9,9 +9,10 @@ import { formatCount } from "@/lib/number";
 import { formatAbsolute } from "@/lib/time";
 import { SelectField, TextField } from "@/ui/field";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { ChangeButton } from "./change";
 import { Override } from "./funds";
-import { Amount, AmountField, Code, Fact, MinerLink, Options } from "./parts";
+import { AmountField, Code, Fact, MinerLink, Options } from "./parts";
 import { Table } from "./table";
 import { atomicOf } from "./units";
 

@@ -5,7 +5,8 @@ import { columns } from "@/lib/messages/panel";
 import { topMiners as words } from "@/lib/messages/panel-miners";
 import { formatCount, formatHashrate, formatPercent } from "@/lib/number";
 import { Panel } from "@/ui/panel";
-import { Amount, MinerLink } from "./parts";
+import { Amount } from "@/ui/pool/amount";
+import { MinerLink } from "./parts";
 import { List } from "./table";
 
 export function TopMiners() {

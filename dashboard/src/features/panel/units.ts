@@ -4,7 +4,7 @@
 import { withoutSymbol } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { typed as words } from "@/lib/messages/panel";
-import { typedNumber, typedWhole } from "@/lib/typed";
+import { trimmed, typedNumber, typedWhole } from "@/lib/typed";
 
 /** What was typed, times ten to the power of `digits`; throws what is wrong with it. */
 export function scaled(typed: string, digits: number): bigint {
@@ -12,12 +12,33 @@ export function scaled(typed: string, digits: number): bigint {
 }
 
 function scaledBare(bare: string, digits: number): bigint {
-  const number = digits === 0 ? typedWhole(bare) : typedNumber(bare);
+  const number = (digits === 0 ? typedWhole(bare) : null) ?? typedNumber(bare);
   if (number === null) throw new Error(words.noNumber(digits));
-  if (typeof number !== "string") throw new Error(words.ambiguous(number));
+  const fits = (text: string) => !/[1-9]/.test(text.split(".")[1]?.slice(digits) ?? "");
+  if (typeof number !== "string") throw new Error(words.ambiguous(number.filter(fits)));
+  if (!fits(number)) throw new Error(words.tooPrecise(digits));
   const [whole = "0", fraction = ""] = number.split(".");
-  if (/[1-9]/.test(fraction.slice(digits))) throw new Error(words.noNumber(digits));
   return BigInt(whole + fraction.slice(0, digits).padEnd(digits, "0"));
+}
+
+/** An amount of a currency, which may have that currency's code or sign before or after it. */
+export function fiatOf(typed: string, currency: string, digits: number): bigint {
+  const text = trimmed(typed).toUpperCase();
+  const mark = [currency, signOf(currency)].find((it) => text.startsWith(it) || text.endsWith(it));
+  return scaledBare(text.replace(mark ?? "", ""), digits);
+}
+
+function signOf(currency: string): string {
+  if (!/^[A-Z]{3}$/.test(currency)) return currency;
+  const options = { style: "currency", currency, currencyDisplay: "narrowSymbol" } as const;
+  const parts = new Intl.NumberFormat("en", options).formatToParts(0);
+  return parts.find(({ type }) => type === "currency")?.value.toUpperCase() ?? currency;
+}
+
+/** A scaled number with all of its decimals. */
+export function fixed(value: bigint, digits: number): string {
+  const text = String(value).padStart(digits + 1, "0");
+  return digits === 0 ? text : `${text.slice(0, -digits)}.${text.slice(-digits)}`;
 }
 
 /** The way back; never with three decimals, which could be read as a group. */

@@ -1,3 +1,5 @@
+import { coin } from "@/coins/current";
+
 export const branding = {
   title: "Branding",
   intro: "How the pool appears to miners. Leave a field empty to use its default.",
@@ -17,9 +19,12 @@ export const branding = {
   logoUnreadable: "This file cannot be read.",
   removeLogo: "Remove logo",
   headline: "Headline",
-  headlineHint: "The heading of the home page.",
+  headlineHint: (hasCoins: boolean) =>
+    hasCoins
+      ? `The heading of the ${coin.display_name} home page. Each coin has its own; all other fields apply to every coin.`
+      : "The heading of the home page.",
   announcement: "Announcement",
-  announcementHint: "Shown in a banner at the top of every page.",
+  announcementHint: "Shown in a banner at the top of every page. A URL becomes a link.",
   terms: "Terms of service",
   termsHint: "Plain text. Linked from the footer and the registration form.",
   links: "Footer links",
@@ -27,6 +32,13 @@ export const branding = {
   linkUrl: (number: number) => `URL or email of link ${number}`,
   addLink: "Add link",
   removeLink: (number: number) => `Remove link ${number}`,
+  preview: {
+    title: "Preview",
+    note: "The colours are approximate.",
+    name: "Your Pool",
+    headline: (pool: string) => `Mine ${coin.display_name} with ${pool}`,
+    start: "Start mining",
+  },
   publish: "Publish",
   publishTitle: "Publish branding",
   publishText: "Visitors see the changes within a minute.",

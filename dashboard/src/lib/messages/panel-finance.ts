@@ -1,10 +1,21 @@
 import { coin } from "@/coins/current";
 
 export const fees = {
-  title: "Pool fees",
-  available: "Available",
+  earned: "Earned in 30 days",
+  earnedHint: "The pool’s fees and the result of PPS and FPPS, before incentives and donations.",
+  setAside: "Set aside",
+  setAsideHint:
+    "Funds that the pool holds for a purpose, including deposits to the bonus pool. Retained fees cover network fees and payments that a restore lost.",
+  /** By ledger account. */
+  purposes: {
+    incentives: "Rebates and commissions",
+    bonus: "Bonus pool",
+    donations: "Donations",
+    fee_budget: "Network fees",
+  },
   retained: "Retained",
-  retainedNote: "Retained fees cover network fees and payments that a restore lost.",
+  available: "Available",
+  daily: (share: string) => `${share} daily`,
   manual: "Withdraw fees here, or add fee recipients under Settings to pay them out daily.",
   automatic: "The available fees are credited to these recipients once a day.",
   withdraw: {
@@ -26,7 +37,8 @@ export const recipients = {
 };
 
 export const income = {
-  title: "Income",
+  title: "Net income",
+  byDay: "Daily figures",
   get note() {
     return `Amounts are in ${coin.symbol}, by UTC day. Blocks count on the day on which they settle.`;
   },
@@ -50,11 +62,46 @@ export const income = {
     network_fees_atomic: "Network fees",
     net_atomic: "Net income",
   },
-  summary: (amount: string) => `Net income in this period: ${amount} ${coin.symbol}.`,
+  summary: (amount: string) => `${amount} ${coin.symbol} in this period`,
   empty: "No income in this period.",
 } as const;
 
-export const accountList = { showZero: "Show accounts with a zero balance" };
+export const accountList = {
+  title: "Ledger accounts",
+  showZero: "Show accounts with a zero balance",
+};
+
+export const price = {
+  title: "Price",
+  note: "Fiat values on the site use this price, and payment gateways buy balances at it.",
+  none: "The pool has no current price, so the site shows no fiat values and gateways pay nothing.",
+  origins: { manual: "Manual price", feed: "Price feed", held: "Held by the feed" },
+  inUse: "In use",
+  expires: "expires",
+  expired: "expired",
+  restricted:
+    "While two approvals are required or an upgrade is not finalized, change it with “raftpool price” on a node.",
+  set: {
+    label: "Set price",
+    text: "A manual price takes precedence over the feed until it expires.",
+  },
+  get amount() {
+    return `Price of 1 ${coin.symbol}`;
+  },
+  currency: "Currency",
+  lifetime: "Valid for (hours)",
+  confirm: "Set it even if it is more than 20% from the last price, or in another currency",
+  accept: (price: string) => ({
+    label: "Accept",
+    title: "Accept the held price",
+    text: `The feed moved by more than 20%, to ${price}. Check it against an exchange first: gateway payments cannot be undone.`,
+  }),
+  clear: {
+    label: "Remove",
+    title: "Remove the manual price",
+    text: "The pool returns to the feed, if it has one.",
+  },
+};
 
 export const unsaved = {
   title: "Discard unsaved settings?",
@@ -62,5 +109,3 @@ export const unsaved = {
   stay: "Keep editing",
   leave: "Discard and leave",
 };
-
-export const links = { security: "Set up 2FA", payouts: "Review payout" };

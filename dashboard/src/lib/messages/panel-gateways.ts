@@ -1,7 +1,7 @@
 // The panel's text about payment gateways.
 
 export const gateways = {
-  title: "Payment gateways",
+  tab: "Gateways",
   state: (provider: string, isPaused: boolean, isOffered: boolean) =>
     `${provider} is ${isPaused ? "paused" : isOffered ? "running" : "not offered"}`,
   pause: (provider: string) => ({
@@ -13,20 +13,20 @@ export const gateways = {
   mustReconcile: (holdsPayouts: boolean) =>
     `${holdsPayouts ? "This gateway and on-chain payouts" : "This gateway"} cannot resume until a reconciliation finds no differences.`,
   price: "Price",
-  noPrice: "None, so nothing is sold",
+  noPrice: "None, so nothing is paid",
   used: "Budget used today (UTC)",
   remaining: "Budget remaining",
   bought: "Bought and not withdrawn",
-  open: "Open sales",
-  noOpen: "No open sales.",
-  refunded: "Refunded sales",
+  waiting: "Payments that need a decision",
+  open: "Payments in progress",
+  refunded: "Refunded payments",
   refundedNote:
     "These payments came back after they were paid. The miner is credited only when you run “raftpool gateway settle” on a node.",
   refunds: "Unsettled refunds",
-  history: "Sales",
-  noHistory: "No sales yet.",
-  sale: "Sale",
-  payment: "Payment",
+  history: "Payments",
+  noHistory: "No payments yet.",
+  sale: "Payment",
+  payment: "Miner receives",
   states: {
     reserved: "Reserved",
     sending: "Sending",
@@ -36,27 +36,28 @@ export const gateways = {
     returned: "Returned",
     reversed: "Reversed",
   },
-  approvals: (given: number, needed: number) => `${given} of ${needed} approvals`,
+  approvals: (given: number, needed: number) =>
+    needed > 1 ? `${given} of ${needed} approvals` : "Awaiting approval",
   approve: (id: number, coins: string, payment: string) => ({
     label: "Approve",
-    title: `Approve sale ${id}`,
+    title: `Approve payment ${id}`,
     text: `The pool buys ${coins} and pays ${payment}.`,
   }),
   reject: (id: number) => ({
     label: "Reject",
-    title: `Reject sale ${id}`,
-    text: "The coins return to the miner’s balance and are sold again after 24 hours, unless you hold the address.",
+    title: `Reject payment ${id}`,
+    text: "The coins return to the miner’s balance and the payment is tried again after 24 hours, unless you hold the address.",
   }),
   key: "Search the provider’s dashboard for",
   providerId: "Provider’s payment ID",
   markPaid: (id: number, payment: string) => ({
     label: "Mark as paid",
-    title: `Mark sale ${id} as paid`,
+    title: `Mark payment ${id} as paid`,
     text: `Continue only if the provider lists a completed payment of ${payment}.`,
   }),
   markReturned: (id: number, coins: string) => ({
     label: "Return",
-    title: `Return sale ${id}`,
+    title: `Return payment ${id}`,
     text: `${coins} returns to the miner’s balance. If the provider has made the payment, the miner is paid twice.`,
   }),
   month: "Month (UTC)",

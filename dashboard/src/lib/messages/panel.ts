@@ -2,7 +2,7 @@
 
 import { coin } from "@/coins/current";
 
-const count = (number: number, one: string) => `${number} ${one}${number === 1 ? "" : "s"}`;
+export const count = (number: number, one: string) => `${number} ${one}${number === 1 ? "" : "s"}`;
 
 export const frame = {
   title: "Admin panel",
@@ -12,13 +12,13 @@ export const frame = {
   elsewhere: "The admin panel is served at a separate address. Ask the pool owner for it.",
   noMajority:
     "The admin panel requires a majority of the nodes to be available. Run “raftpool cluster status” on a node to diagnose the problem.",
-  noSecondFactor:
-    "This account is protected only by a password. Set up two-factor authentication (2FA) on the public site under Account, Security. Where 2FA is required, a first method counts after 48 hours, or once “raftpool account role” confirms it.",
   unknown: "Section not found.",
   search: "Search",
   cancel: "Cancel",
   reason: "Reason",
-  reasonKept: "Recorded in the audit log with your username.",
+  reasonKept: (isRequired: boolean) =>
+    `${isRequired ? "" : "Optional. "}Recorded in the audit log with your username.`,
+  approved: "Approved in the panel",
   reasonPublic: "Visible to miners.",
   nothingYet: "No results so far.",
 };
@@ -41,55 +41,11 @@ export const columns = {
 
 export const typed = {
   noNumber: (digits: number) =>
-    digits === 0
-      ? "Enter a whole number."
-      : `Enter a number with at most ${digits} decimal places.`,
-  ambiguous: ([whole, decimal]: readonly [string, string]) =>
-    `This number is ambiguous. Enter ${whole} or ${decimal}.`,
+    `Enter a number of 0 or more, such as ${digits === 0 ? "1500" : "12.5"}.`,
+  tooPrecise: (digits: number) =>
+    digits === 0 ? "Enter a whole number." : `Enter at most ${count(digits, "decimal place")}.`,
+  ambiguous: (readings: string[]) => `This number is ambiguous. Enter ${readings.join(" or ")}.`,
   tooLarge: "This number is too large.",
-};
-
-export const health = {
-  title: "Health",
-  findings: "Needs attention",
-  allWell: "No problems found",
-  allWellText: "The health checks report no problems.",
-  unknown: "Health unknown",
-  unknownText: "This node is not reporting its health. The information below is out of date.",
-  severities: { critical: "Critical", warning: "Warning", info: "Info" },
-  runbook: "Runbook",
-  node: (id: number) => `Node ${id}`,
-  roles: {
-    leader: "Leader",
-    follower: "Follower",
-    candidate: "Candidate",
-    learner: "Learner",
-    stopped: "Stopped",
-    unreachable: "Unreachable",
-  },
-  answers: "serves this page",
-  version: "Version",
-  uptime: "Uptime",
-  lag: "Replication lag (entries)",
-  miners: "Connections",
-  hashrate: "Hashrate",
-  daemon: (name: string) => `Daemon ${name}`,
-  height: (height: string) => `Height ${height}`,
-  unused: "Not in use",
-  wallet: "Last known wallet balance",
-  verification: "Share verification load",
-  utilization: (percent: number, capacity: string) => `${percent}% of ${capacity} shares/s`,
-  shareInterval: "Share interval",
-  seconds: (seconds: number) => `${Number(seconds.toFixed(1))} s`,
-  backup: "Last backup",
-  copied: "Last backup copy",
-  none: "None",
-  certificates: {
-    api: "API certificate expires",
-    stratum: "Stratum certificate expires",
-    peer: "Node certificate expires",
-    authority: "Cluster CA expires",
-  } as Record<string, string>,
 };
 
 export const payouts = {
@@ -117,15 +73,18 @@ export const payouts = {
     abandoned: "Abandoned",
   },
   waits: "Awaiting approval",
-  sum: (amount: string, payees: number) =>
-    `${amount} ${coin.symbol} to ${count(payees, "recipient")}`,
+  sum: (amount: string, payees: number, symbol = coin.symbol) =>
+    `${amount} ${symbol} to ${count(payees, "recipient")}`,
+  minersPayFee: (debit: string) =>
+    `With the network fee, ${debit} ${coin.symbol} is debited from their balances.`,
+  poolPaysFee: "The pool pays the network fee.",
   approvals: (given: number, needed: number) => `${given} of ${count(needed, "approval")}`,
   approvedBy: "Approved by",
   another: "A second operator must also approve.",
   approve: (id: number, sum: string, isLast: boolean) => ({
     label: "Approve",
     title: `Approve payout ${id}`,
-    text: `${sum}. ${isLast ? "Once you approve, the payout is signed and sent. This cannot be undone." : "The payout is sent once a second operator also approves it."}`,
+    text: `${sum} ${isLast ? "Once you approve, the payout is signed and sent. This cannot be undone." : "The payout is sent once a second operator also approves it."}`,
   }),
   reject: (id: number) => ({
     label: "Reject",
@@ -178,7 +137,7 @@ export const miners = {
   lastShare: "Last share",
   held: "On hold",
   debt: "Debt (withheld from earnings)",
-  inFlight: "In flight",
+  inFlight: "Sending",
   terms: "Payout settings",
   threshold: "Minimum payout",
   scheme: "Scheme",
@@ -230,10 +189,14 @@ export const accounts = {
   },
   suspend: {
     label: "Suspend",
-    text: "The user can no longer log in. Mining and on-chain payouts continue. Sales stop until the wallet signs the destination again.",
+    text: "The user can no longer log in. Mining and on-chain payouts continue. Gateway payments stop until the wallet signs the destination again.",
   },
   resume: { label: "Reactivate" },
-  approve: { label: "Approve", text: "The user will be able to log in." },
+  approve: {
+    label: "Approve",
+    text: "The user will be able to log in.",
+    defaultReason: frame.approved,
+  },
   unlock: { label: "Unlock", text: "Resets the count of failed password and code attempts." },
   logOut: {
     label: "End sessions",
@@ -254,19 +217,19 @@ export const money = {
   groups: { miners: "Miners", pool: "Pool", sources: "Sources of funds" },
   accounts: {
     mature: "Miner balances",
-    in_flight: "In flight",
-    selling: "In open sales",
+    in_flight: "Sending",
+    selling: "In open gateway payments",
     sold: "Sold to the pool",
     bought: "Bought from miners",
     exchanged: "Paid for in fiat",
     undistributed: "Awaiting distribution",
-    immature: "Maturing blocks",
+    immature: "Confirming blocks",
     paid: "Paid",
     network_fees: "Network fees paid",
-    fees_pplns: "PPLNS fees",
-    fees_solo: "Solo fees",
-    fees_pps: "PPS fees",
-    fees_fpps: "FPPS fees",
+    fees_pplns: "PPLNS fee balance",
+    fees_solo: "Solo fee balance",
+    fees_pps: "PPS fee balance",
+    fees_fpps: "FPPS fee balance",
     reserve: "Reserve",
     rounding: "Rounding",
     donations: "Donations",
@@ -333,10 +296,41 @@ export const money = {
   hash: "Block hash",
 };
 
+const AT_MOST_ALL = "Enter at most 100%.";
+
 export const settings = {
   title: "Settings",
-  intro:
-    "These settings apply to the whole pool. Also update the nodes’ configuration files, or the next “raftpool pool apply” will revert your changes.",
+  subjects: {
+    fees: "Fees",
+    payouts: "Payouts",
+    incentives: "Incentives",
+    gateways: "Gateways",
+    advanced: "Advanced",
+  },
+  updateFiles:
+    "Also update the nodes’ configuration files, or the next “raftpool pool apply” will revert these changes.",
+  twoApprovals:
+    "Two approvals are required, so some changes, such as raising a fee or a limit, need the command line.",
+  /** By key, for the settings whose limits the node states in stored units. */
+  limits: {
+    pplns_fee_bps: AT_MOST_ALL,
+    solo_fee_bps: AT_MOST_ALL,
+    pps_fee_bps: AT_MOST_ALL,
+    fpps_fee_bps: AT_MOST_ALL,
+    donation_bps: AT_MOST_ALL,
+    pplns_window_milli: "Enter 0.001 to 100 blocks.",
+    reserve_ruin_per_million: "Enter 0.0001% to 50%.",
+    incentives:
+      "These incentives could exceed fee income. Lower the rebates, the commission, the bonus or the donation.",
+    "incentives.tiers": "A tier can require at most 90 active days.",
+    "incentives.bonus.days_min":
+      "The bonus can require at most 7 days of a week, or 28 of a month.",
+    "incentives.bonus.mark_bps": "The minimum work for the bonus can be at most 100%.",
+    "gateway.spread_bps": "Enter at most 20%.",
+    "gateway.fee_bps": "Enter at most 20%.",
+    "gateway.min_minor": "Must be more than the payment fees. Raise it, or lower the fees.",
+    "gateway.daily_limit_minor": "Must be at least the maximum payment.",
+  } as Record<string, string>,
   notSetUp: "The pool has no settings yet.",
   schemes: { pplns: "PPLNS", solo: "Solo", pps: "PPS", fpps: "FPPS" },
   unset: "Not set",
@@ -344,7 +338,8 @@ export const settings = {
   before: "Before",
   after: "After",
   changed: (number: number) => `${count(number, "setting")} changed`,
-  mend: "Fix the invalid values to continue",
+  invalid: (label: string, tab: string) =>
+    label === tab ? `Fix the values under ${tab}` : `Fix “${label}” under ${tab}`,
   overtaken:
     "The settings have changed since you started editing. Discard your changes to load the current values.",
   discard: "Discard",
@@ -420,6 +415,7 @@ export const audit = {
   about: "Details",
   details: "Show settings",
   reversed: "Reversed",
+  debited: "debited from balances",
   move: (amount: string, from: string, to: string) => `${amount} from ${from} to ${to}`,
   kinds: {
     settings_changed: "Settings changed",
@@ -452,7 +448,7 @@ export const audit = {
     price_set: "Manual price set",
     price_accepted: "Held price accepted",
     price_cleared: "Manual price cleared",
-    gateway_changed: "Gateway or sale changed",
+    gateway_changed: "Gateway or payment changed",
     balances_imported: "Balances imported",
     import_undone: "Import undone",
     account_created: "Account created",

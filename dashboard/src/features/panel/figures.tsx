@@ -1,0 +1,147 @@
+// How one coin is doing: its miners, its income and its wallet.
+
+import { type Read, type Schemas, useRead } from "@/api/panel";
+import { formatShortAmount } from "@/lib/amount";
+import { type Coin, coin } from "@/lib/coin";
+import { formatPrice } from "@/lib/fiat";
+import { overview as words } from "@/lib/messages/panel-overview";
+import { formatCount, formatPercent, hashrate } from "@/lib/number";
+import { rates } from "@/lib/series";
+import { Breakdown, FigureCard } from "@/ui/figure-card";
+import { Loaded } from "@/ui/panel";
+import { When } from "@/ui/when";
+import { drawnDays, total, useDays } from "./income-days";
+import { figureOf, SectionLink } from "./parts";
+import { Sparkline } from "./sparkline";
+
+type Props = { of: Coin; overview: Read<"/overview"> };
+
+/** A usual rate of rejected shares should look low. */
+const REJECTED_TOP = 0.05;
+/** Two amounts with many decimals share a phone's row. */
+const NARROW = "max-sm:[&_.figure]:text-[1.15rem] [&_.figure+span]:inline-block";
+
+/** Each card is a landmark, so its name must differ between coins. */
+const labelOf = (label: string, of: Coin) =>
+  of.name === coin.name ? label : `${label} · ${of.symbol}`;
+
+const sum = (counts: number[]) => counts.reduce((all, count) => all + count, 0);
+
+export function Figures({ of }: { of: Coin }) {
+  const query = useRead("/overview", { coinName: of.name });
+  const price = query.data?.price;
+  return (
+    <section aria-label={of.display_name}>
+      <header className="mb-2 flex items-baseline justify-between px-1">
+        <h2 translate="no" className="text-[1.02rem] font-semibold">
+          {of.display_name}
+        </h2>
+        {query.data && (
+          <SectionLink section="money" tab="price" coinName={of.name} className="link text-sm">
+            {price ? words.price(of.symbol, formatPrice(price)) : words.noPrice}
+          </SectionLink>
+        )}
+      </header>
+      <Loaded query={query} skeleton={<span className="skeleton h-76" />}>
+        {(overview) => (
+          <div className="grid grid-cols-2 gap-4 max-sm:gap-3 md:grid-cols-3">
+            <Mining of={of} overview={overview} />
+            <Income of={of} overview={overview} />
+            <Wallet of={of} overview={overview} />
+          </div>
+        )}
+      </Loaded>
+    </section>
+  );
+}
+
+function Mining({ of, overview }: Props) {
+  const { items, step_ms, first_share_ms } = overview.series;
+  const points = rates(items, step_ms, overview.ledger_time_ms, first_share_ms);
+  const rejected = sum(items.flatMap((span) => Object.values(span.rejects)));
+  const submitted = rejected + sum(items.map((span) => span.shares));
+  const partOf = (count: number, at: number) => count / (count + (points.shares[at] ?? 0) || 1);
+  return (
+    <>
+      <FigureCard
+        label={labelOf(words.hashrate, of)}
+        {...hashrate(overview.hashrate)}
+        isPrimary={of.name === coin.name}
+        className="max-md:col-span-2"
+      >
+        <Sparkline values={points.rates} />
+      </FigureCard>
+      <FigureCard
+        label={labelOf(words.miners, of)}
+        value={formatCount(overview.active.miners)}
+        note={words.workers(overview.active.workers)}
+      />
+      <FigureCard
+        label={labelOf(words.rejected, of)}
+        value={formatPercent(submitted > 0 ? rejected / submitted : null)}
+        note={words.rejectedOf(formatCount(rejected), formatCount(submitted))}
+      >
+        <Sparkline values={points.rejects.map(partOf)} top={REJECTED_TOP} />
+      </FigureCard>
+    </>
+  );
+}
+
+function Income({ of, overview: { price } }: Props) {
+  const { data: days, error } = useDays(30, of.name);
+  const figure = (atomic: bigint | undefined) =>
+    error && !days ? { value: "–", note: error.message } : figureOf(atomic, price, of);
+  return (
+    <>
+      <FigureCard
+        label={labelOf(words.today, of)}
+        className={NARROW}
+        {...figure(days?.at(-1)?.net_atomic)}
+      />
+      <FigureCard
+        label={labelOf(words.month, of)}
+        className={NARROW}
+        {...figure(days && total(days).net_atomic)}
+      >
+        {/* Today is incomplete, and would show as a fall. */}
+        <Sparkline
+          values={drawnDays(days ?? [])
+            .slice(0, -1)
+            .map((day) => Number(day.net_atomic))}
+        />
+      </FigureCard>
+    </>
+  );
+}
+
+function Wallet({ of, overview }: Props) {
+  const health = useRead("/health", { coinName: of.name });
+  const wallet = newestWallet(health.data?.cluster.nodes ?? []);
+  const owed = `${formatShortAmount(overview.liabilities_atomic, { of })} ${of.symbol}`;
+  return (
+    <FigureCard
+      label={labelOf(words.wallet, of)}
+      hint={words.walletHint}
+      value={health.isPending ? undefined : formatShortAmount(wallet?.wallet_atomic, { of })}
+      unit={wallet && of.symbol}
+      className="max-md:col-span-2"
+    >
+      <Breakdown
+        rows={[
+          { label: words.liabilities, value: owed },
+          {
+            label: words.checked,
+            value: wallet ? <When at_ms={wallet.wallet_at_ms} /> : words.unchecked,
+          },
+        ]}
+      />
+    </FigureCard>
+  );
+}
+
+/** Each node remembers the balance from when it was last the leader. */
+function newestWallet(nodes: Schemas["ClusterNode"][]) {
+  return nodes
+    .flatMap(({ vitals }) => (vitals?.gauges.wallet_atomic ? [vitals.gauges] : []))
+    .sort((a, b) => (b.wallet_at_ms ?? 0) - (a.wallet_at_ms ?? 0))[0];
+}

@@ -1,0 +1,119 @@
+import { act, screen, waitFor, within } from "@testing-library/react";
+import { expect, test } from "vitest";
+import { SPAN } from "@/lib/time";
+import { renderPanel } from "@/testing/panel";
+import { recorded } from "@/testing/recorded";
+import { Overview } from "./overview";
+
+const GATEWAYS = recorded("/admin/v1/gateways");
+const QUIET = {
+  "/admin/v1/health": { findings: [], cluster: { nodes: [] } },
+  "/admin/v1/status": { open_payouts: [] },
+  "/admin/v1/gateways": { ...GATEWAYS, open_sales: [] },
+  "/admin/v1/users": { items: [] },
+};
+
+const region = async (name: string) => within(await screen.findByRole("region", { name }));
+const task = async (text: string) =>
+  within((await screen.findByText(text)).closest("li") as HTMLElement);
+const targetOf = async (text: string) => (await task(text)).getByRole("link").getAttribute("href");
+
+test.each(Object.keys(QUIET))("all is not well while %s fails", async (path) => {
+  let response: unknown = QUIET[path as keyof typeof QUIET];
+  const { queryClient } = renderPanel(<Overview />, { ...QUIET, [path]: () => response });
+  await screen.findByText("Nothing needs your attention");
+  response = 502;
+  await act(() => queryClient.invalidateQueries());
+  await screen.findByText("Health unknown");
+  expect(screen.queryByText("Nothing needs your attention")).toBeNull();
+});
+
+test("what awaits approval in any coin is listed once, with its amount and a link", async () => {
+  const sale = (id: number, provider: string, net: string, currency: string) => ({
+    ...GATEWAYS.open_sales[0],
+    ...{ id, provider, net, currency, awaits_approval: id !== 9 },
+  });
+  const open_sales = [
+    sale(2, "paypal", "19.78", "USD"),
+    sale(3, "stripe", "700", "JPY"),
+    sale(4, "stripe", "800", "JPY"),
+    sale(9, "paypal", "5.00", "USD"),
+  ];
+  const finding = { key: "a", severity: "warning", summary: "#2", runbook: "SaleApprovalWanted" };
+  const dozen = { name: "dozen", display_name: "Dozen", symbol: "DZN", decimals: 12 };
+  const payout = { id: 7, awaits_approval: true, payees: 2, transfer_atomic: "1000000000001" };
+  renderPanel(
+    <Overview />,
+    {
+      ...QUIET,
+      "/admin/v1/health": { findings: [finding], cluster: { nodes: [] } },
+      "/admin/v1/gateways": { ...GATEWAYS, open_sales },
+      "/admin/v1/users": { items: [{ name: "new" }], next_after: null },
+      "/admin/v1/coins": { coins: [...recorded("/api/v1/coins").coins, dozen] },
+      "/admin/v1/coins/dozen/": 503,
+      "/admin/v1/coins/dozen/gateways": QUIET["/admin/v1/gateways"],
+      "/admin/v1/coins/dozen/status": { open_payouts: [payout] },
+    },
+    { operator: { has_second_factor: false, site_url: "https://pool.example" } },
+  );
+  const tasks = {
+    "Payout 7 needs approval: 1.000000000001 DZN to 2 recipients.": "/coins/dozen/panel/payouts",
+    "1 PayPal payment of 19.78 USD needs approval.": "/panel/payouts",
+    "2 Stripe payments of 1,500 JPY in total need approval.": "/panel/payouts",
+    "Your account is protected only by a password.": "https://pool.example/account/settings",
+    "1 account needs approval.": "/panel/accounts?tab=pending",
+  };
+  for (const [text, target] of Object.entries(tasks)) expect(await targetOf(text)).toBe(target);
+  expect((await region("To do")).getAllByRole("listitem")).toHaveLength(5);
+});
+
+test.each([
+  ["degraded", "Node 1 is offline. Mining continues."],
+  ["no_quorum", "Node 1 is offline."],
+])(
+  "an offline node of a %s cluster is one sentence, with its cause folded",
+  async (health, text) => {
+    const summary = "connection refused (os error 111)";
+    const findings = [
+      { key: "1/a", severity: "warning", node_id: 1, summary, runbook: "NodeDown" },
+    ];
+    const nodes = [{ id: 2, role: "follower", serving: true }];
+    renderPanel(<Overview />, {
+      ...QUIET,
+      "/admin/v1/health": { findings, cluster: { health, nodes } },
+    });
+    expect((await task(text)).getByText(/os error 111/).closest("details")?.open).toBe(false);
+  },
+);
+
+test("the figures are those of the day, the month and the newest wallet balance", async () => {
+  const overview = recorded("/admin/v1/overview");
+  const today = Math.floor(recorded("/admin/v1/operator").now_ms / SPAN.DAY);
+  const [day] = recorded("/admin/v1/income").days;
+  const node = (id: number, wallet_atomic: string, wallet_at_ms: number) => ({
+    id,
+    role: "follower",
+    vitals: { daemons: [], gauges: { certificates: [], wallet_atomic, wallet_at_ms } },
+  });
+  const nodes = [node(1, "710000000", 1), node(2, "839000000", 3), node(3, "838000000", 2)];
+  const span = { ...overview.series.items.at(-1), shares: 95, rejects: { stale: 3, duplicate: 2 } };
+  renderPanel(<Overview />, {
+    ...QUIET,
+    "/admin/v1/health": { findings: [], cluster: { nodes } },
+    "/admin/v1/overview": { ...overview, series: { ...overview.series, items: [span] } },
+    "/admin/v1/income": {
+      days: [
+        { ...day, day: today - 1, net_atomic: "100000000" },
+        { ...day, day: today, net_atomic: "25000000" },
+      ],
+    },
+  });
+  const figures = {
+    "Rejected shares": /5\.0%5 of 100 in/,
+    "Income today (UTC)": /0\.25XEL≈ \D*25\.00/,
+    "Income in 30 days": /1\.25XEL≈ \D*125\.00/,
+    Wallet: /8\.39XEL/,
+  };
+  for (const [name, text] of Object.entries(figures))
+    await waitFor(() => expect(screen.getByRole("region", { name }).textContent).toMatch(text));
+});

@@ -1,0 +1,106 @@
+// The items of the to-do list, from health findings and from what awaits approval.
+
+import type { Read, Schemas } from "@/api/panel";
+import { formatAmount } from "@/lib/amount";
+import type { Coin } from "@/lib/coin";
+import { payouts } from "@/lib/messages/panel";
+import { nodes, todo as words } from "@/lib/messages/panel-overview";
+import { formatMoney, PROVIDERS } from "@/lib/sale";
+import { fixed } from "./units";
+
+export type Target = { section: string; tab?: string };
+export type Task = {
+  key: string;
+  severity: Schemas["Severity"];
+  title: string;
+  /** Technical text, which is folded away. */
+  detail?: string;
+  runbook?: string | null;
+  coinName?: string | null | undefined;
+  /** Where the task is done: a place in the panel of its coin, or a link. */
+  target?: Target | { href: string; label: string } | undefined;
+};
+
+/** The ledger has their amounts, and is up to date as soon as an operator has approved. */
+const READ_FROM_LEDGER = ["ApprovalWanted", "SaleApprovalWanted"];
+const PAYOUTS = { section: "payouts" };
+const GATEWAYS = { section: "payouts", tab: "gateways" };
+const PRICE = { section: "money", tab: "price" };
+const TARGETS: Record<string, Target> = {
+  GatewayPaused: GATEWAYS,
+  GatewayUnavailable: GATEWAYS,
+  PayoutStuck: PAYOUTS,
+  PayoutsPaused: PAYOUTS,
+  PriceSourceFaulty: PRICE,
+  PriceUnavailable: PRICE,
+  ReserveExhausted: { section: "money" },
+  ReserveLow: { section: "money" },
+  SaleUnresolved: PAYOUTS,
+  StrayBlocks: { section: "money", tab: "strays" },
+};
+
+export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
+  const isMining = cluster.health !== "no_quorum" && cluster.nodes.some((node) => node.serving);
+  return findings
+    .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
+    .map(({ key, severity, node_id, summary, runbook, coin }) => {
+      const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
+      const plain =
+        runbook === "NodeDown" && node_id !== null
+          ? words.offline(node_id, isMining)
+          : words.findings[runbook ?? ""];
+      const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
+      return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
+    });
+}
+
+/** Behind a load balancer, a node of an earlier release can respond. It has no list. */
+export function openPayoutsOf(status: Read<"/status">): Schemas["OpenPayout"][] {
+  const { open_payouts, open_payout, approvals, approvals_needed } = status;
+  return open_payouts ?? (open_payout ? [{ ...open_payout, approvals, approvals_needed }] : []);
+}
+
+export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
+  return openPayoutsOf(status)
+    .filter((payout) => payout.awaits_approval)
+    .map(({ id, transfer_atomic, payees }) => {
+      const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
+      return approval(of, "ApprovalWanted", id, words.payout(id, sum));
+    });
+}
+
+/** One task for each provider and currency. */
+export function paymentTasks(of: Coin, { open_sales }: Read<"/gateways">): Task[] {
+  const waiting = open_sales.filter((sale) => sale.awaits_approval);
+  return waiting.flatMap((sale) => {
+    const { id, provider, currency } = sale;
+    const group = waiting.filter((it) => it.provider === provider && it.currency === currency);
+    if (group[0] !== sale) return [];
+    // The API writes all amounts of a currency with the same number of decimals.
+    const minor = group.reduce((sum, { net }) => sum + BigInt(net.replace(".", "")), 0n);
+    const sum = formatMoney(fixed(minor, sale.net.split(".")[1]?.length ?? 0), currency);
+    const title = words.payments(group.length, PROVIDERS[provider], sum);
+    return [approval(of, "SaleApprovalWanted", id, title)];
+  });
+}
+
+function approval({ name }: Coin, runbook: string, id: number, title: string): Task {
+  const key = `${name}/${runbook}/${id}`;
+  return { key, severity: "warning", title, runbook, coinName: name, target: PAYOUTS };
+}
+
+export function accountTasks({ items, next_after }: Read<"/users">): Task[] {
+  if (items.length === 0) return [];
+  const title = words.accounts(items.length, Boolean(next_after));
+  const target = { section: "accounts", tab: "pending" };
+  return [{ key: "accounts", severity: "info", title, target }];
+}
+
+export function operatorTasks({ has_second_factor, site_url }: Read<"/operator">): Task[] {
+  if (has_second_factor) return [];
+  const texts = { title: words.secondFactor, detail: words.secondFactorText };
+  const target = site_url
+    ? { href: `${site_url}/account/settings`, label: words.setUp }
+    : undefined;
+  return [{ key: "second factor", severity: "warning", ...texts, target }];
+}
