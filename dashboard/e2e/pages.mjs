@@ -15,6 +15,7 @@ export const PAGES = {
   start: `/start?address=${ALICE}`,
   miner: `/miner/${ALICE}`,
   settings_of_miner: `/miner/${ALICE}?tab=settings`,
+  earnings_of_miner: `/miner/${ALICE}?tab=earnings`,
   payouts_of_miner: `/miner/${ALICE}?tab=payouts`,
   worker: `/miner/${ALICE}/garage`,
   blocks: "/blocks",
