@@ -73,16 +73,16 @@ async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()>
     earn(&pool, 1, 100_000)?;
     pool.pay(1, &[(ALICE, 90_000)])?;
     pool.confirm(1)?;
-    // The next block both credits Alice and repays her debt.
+    // She has 9,200 with the unspent network fee, so the next block also repays a debt of 310.
     move_funds(&pool, Account::Mature, Account::FeesPplns, 9_510)?;
     earn(&pool, 2, 2_000)?;
     let path = format!("/api/v1/miners/{ALICE}/statement");
     let whole = pool.json(&path).await?;
     let all = whole["items"].as_array().context("no lines")?;
     assert_eq!(all[0]["index"], all[1]["index"], "{whole}");
-    assert_eq!(whole["balance_atomic"], "1470");
+    assert_eq!(whole["balance_atomic"], "1670");
     let change = |line: &Value| line["own_amounts"]["mature"].as_str()?.parse::<i64>().ok();
-    assert_eq!(all.iter().filter_map(change).sum::<i64>(), 1_470);
+    assert_eq!(all.iter().filter_map(change).sum::<i64>(), 1_670);
     let first = all.last().context("no lines")?;
     assert_eq!(first["block_height"], 101);
     assert_eq!(first["block_hash"], "01".repeat(32));
