@@ -155,15 +155,7 @@ impl Writer<'_> {
                     "Login on {at} with {text}{from}. If this was not you, secure your account."
                 )
             }
-            NoticeKind::Security if fact.effective_at_ms > 0 => {
-                let (what, until) = (self.security(fact), self.zone.show(fact.effective_at_ms));
-                format!("{what} on {at}. It takes full effect on {until}.")
-            }
-            NoticeKind::Security if fact.security() == SecurityEvent::Secured => format!(
-                "{} on {at}. Check its recovery methods and mining tokens, and add any that are missing.",
-                self.security(fact)
-            ),
-            NoticeKind::Security => format!("{} on {at}.", self.security(fact)),
+            NoticeKind::Security => self.security_line(fact, &at),
             NoticeKind::BlockFound => format!("{who} found a block at height {number} on {at}."),
             NoticeKind::WorkerSilent => stopped(fact, &who, &since),
             NoticeKind::WorkerBack => format!("{who} came back online on {at}."),
@@ -212,6 +204,20 @@ impl Writer<'_> {
                     miner.floor_char_boundary(miner.len().saturating_sub(ADDRESS_END_CHARS));
                 format!("...{}", &miner[start..])
             }
+        }
+    }
+
+    fn security_line(&self, fact: &Fact, at: &str) -> String {
+        let event = self.security(fact);
+        if fact.effective_at_ms > 0 {
+            let until = self.zone.show(fact.effective_at_ms);
+            format!("{event} on {at}. It takes full effect on {until}.")
+        } else if fact.security() == SecurityEvent::Secured {
+            format!(
+                "{event} on {at}. Check its recovery methods and mining tokens, and add any that are missing."
+            )
+        } else {
+            format!("{event} on {at}.")
         }
     }
 
