@@ -8,7 +8,7 @@
 # Prometheus: http://127.0.0.1:9090
 # Mining:     127.0.0.1:5071 (also 5072 and 5073)
 #
-# See docker/README.md for how this file is tested.
+# See docs/setup/containers.md for how this file is tested.
 
 name: raftpool
 

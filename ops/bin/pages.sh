@@ -12,6 +12,6 @@ put_pages() {
   "$program" completions zsh >"$share/$zsh/_raftpool"
   "$program" completions fish >"$share/fish/vendor_completions.d/raftpool.fish"
   # Where they are in the repository, so that their links lead somewhere.
-  git archive HEAD LICENSE ./*.md docs ops docker cluster/ledger/EXAMPLES.md dashboard/openapi.json dashboard/pictures |
+  git archive HEAD LICENSE ./*.md docs ops docker dashboard/openapi.json dashboard/pictures |
     tar --extract --no-same-permissions --directory "$share/doc/raftpool"
 }

@@ -1,13 +1,13 @@
 # A three-node pool as one StatefulSet. Requires Kubernetes 1.31 or newer, because pod ordinals
-# start at 1 to match the node IDs. See docker/README.md for how this file is tested.
+# start at 1 to match the node IDs. See docs/setup/containers.md for how this file is tested.
 #
 # Each node needs its own XELIS daemon and wallet. All wallets must use the same seed and RPC
-# password (see docs/one-node.md). Node N uses the services xelis-daemon-N:8080 and
+# password (see docs/setup/single-node.md). Node N uses the services xelis-daemon-N:8080 and
 # xelis-wallet-N:8081, which you must provide.
 #
 # Before you apply this file:
 # - Set the image, `[pool]`, the host name pool.example, and the values marked "your cluster".
-# - Create the certificates as described in ops/first-cluster.md, then create the secrets:
+# - Create the certificates as described in docs/setup/first-cluster.md, then create the secrets:
 #
 #   for n in 1 2 3; do kubectl create secret generic raftpool-certificates-$n --from-file=certificates-$n; done
 #   kubectl create secret generic raftpool-wallet --from-file=wallet-password
@@ -26,7 +26,7 @@
 #   $in_pod promote $file 2 3
 #
 # A pod that has lost its volume must not rejoin with the same node ID. See "Replace a failed node"
-# in docs/clusters.md.
+# in docs/operations/cluster.md.
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -236,7 +236,7 @@ spec:
               exec:
                 command: [raftpool, node, drain, /etc/raftpool/raftpool.toml]
           # With Monero, the hasher runs in this container and chooses its mode within the limit.
-          # Set the memory request and the limit to 8Gi for fast mode (see docs/capacity.md).
+          # Set the memory request and the limit to 8Gi for fast mode (see docs/operations/sizing.md).
           resources:
             requests: { cpu: "1", memory: 1Gi }
             limits: { memory: 4Gi }

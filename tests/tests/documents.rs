@@ -167,7 +167,7 @@ fn written(metrics: &Metrics) -> String {
     format!(
         "# Metrics\n\n\
          This page is generated from the metrics that nodes export at `/metrics`. Do not edit it.\n\
-         The [alert rules](monitoring.md#prometheus-and-grafana) use many of them.\n\n\
+         The [alert rules](../operations/monitoring.md#prometheus-and-grafana) use many of them.\n\n\
          | Metric | Type | Description |\n|---|---|---|\n{}",
         rows.collect::<String>()
     )
@@ -204,7 +204,7 @@ async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Resul
             .then_some(seen))
     })
     .await?;
-    let file = root().join("docs/metrics.md");
+    let file = root().join("docs/reference/metrics.md");
     let mut page = documented(&std::fs::read_to_string(&file).unwrap_or_default());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         page.extend(seen.clone());
@@ -229,7 +229,7 @@ fn help_lists_every_embedded_page_and_no_command_hides_one() -> Result<()> {
         let shown = tell(&["help", topic])?;
         ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
     }
-    let source = std::fs::read_to_string(root().join("docs/mining.md"))?;
+    let source = std::fs::read_to_string(root().join("docs/mining/connect.md"))?;
     ensure!(tell(&["help", "mining"])? == source);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Switching from another pool, as `docs/migration.md` describes it.
+//! Switching from another pool, as `docs/setup/migration.md` describes it.
 //!
 //! An import must credit each balance once (promise P3), only if the wallet covers it (P4), and must be
 //! correctable (P12).
@@ -305,7 +305,7 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
         .replace("SECOND", MINERS[1]);
     save(directory, "tables.sql", &tables.replace("PAID", &paid))?;
     shell("createdb miningcore; psql -X -v ON_ERROR_STOP=1 -f tables.sql miningcore")?;
-    let page = include_str!("../../docs/migration.md");
+    let page = include_str!("../../docs/setup/migration.md");
     let mut blocks = page.split("```").filter_map(|it| it.strip_prefix("sh\n"));
     shell(
         blocks

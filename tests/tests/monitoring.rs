@@ -87,10 +87,13 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
         pages.insert(name);
     }
     ensure!(pages == alerts, "pages {pages:?}, alerts {alerts:?}");
-    let overview = std::fs::read_to_string(ops().join("../docs/monitoring.md"))?;
+    let overview = std::fs::read_to_string(ops().join("../docs/operations/monitoring.md"))?;
     for alert in &alerts {
-        let link = format!("](../ops/runbooks/{alert}.md)");
-        ensure!(overview.contains(&link), "docs/monitoring.md lacks {alert}");
+        let link = format!("](../../ops/runbooks/{alert}.md)");
+        ensure!(
+            overview.contains(&link),
+            "docs/operations/monitoring.md lacks {alert}"
+        );
     }
     Ok(())
 }
@@ -100,7 +103,10 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
 fn every_command_in_a_page_exists() -> Result<()> {
     let mut tried = 0;
     let runbooks = [pages_in("runbooks")?, pages_in("runbooks/recovery")?].concat();
-    let others = vec![ops().join("../README.md"), ops().join("first-cluster.md")];
+    let others = vec![
+        ops().join("../README.md"),
+        ops().join("../docs/setup/first-cluster.md"),
+    ];
     for path in [runbooks, others].concat() {
         let text = std::fs::read_to_string(path)?;
         let lines = text.lines().map(str::trim_start);

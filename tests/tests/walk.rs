@@ -1,4 +1,4 @@
-//! A newcomer's walk: `ops/first-cluster.md`, done word for word on three hosts that have nothing
+//! A newcomer's walk: `docs/setup/first-cluster.md`, done word for word on three hosts that have nothing
 //! but the program, and a workstation. Only what the page tells its reader to replace is replaced:
 //! addresses, the network, and the directory that `scp` copies to.
 
@@ -42,7 +42,7 @@ fn repository() -> PathBuf {
 }
 
 fn blocks() -> Result<Vec<Block>> {
-    let page = std::fs::read_to_string(repository().join("ops/first-cluster.md"))?;
+    let page = std::fs::read_to_string(repository().join("docs/setup/first-cluster.md"))?;
     let mut blocks = Vec::new();
     for (number, part) in page.split("```").enumerate() {
         if number % 2 == 0 {

@@ -32,7 +32,7 @@ fn scripts_show_what_was_recorded() {
 /// The examples a miner can check a payment by: each fence is a story of its own.
 #[test]
 fn examples_of_the_documentation_come_out_as_they_say() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("EXAMPLES.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/mining/payment-examples.md");
     let recorded = std::fs::read_to_string(&path).unwrap();
     let mut present = String::new();
     let mut examples = 0;

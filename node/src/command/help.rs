@@ -211,7 +211,17 @@ mod tests {
     #[test]
     fn every_command_line_of_the_pages_is_one_that_the_program_takes() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let directories = ["", "docs", "docs/internals", "ops", "ops/runbooks/recovery"];
+        let directories = [
+            "",
+            "docs",
+            "docs/features",
+            "docs/internals",
+            "docs/mining",
+            "docs/operations",
+            "docs/reference",
+            "docs/setup",
+            "ops/runbooks/recovery",
+        ];
         let mut tried = 0;
         for directory in directories {
             for entry in std::fs::read_dir(root.join(directory)).unwrap() {

@@ -268,7 +268,7 @@ fn wrong_values_say_what_would_be_right() {
 
 #[test]
 fn the_committed_reference_is_what_the_program_prints() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../ops/config/reference.md");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/configuration.md");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(&file, reference()).unwrap();
     }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::environment;
 use serde_json::Value;
 
-const PAGE: &str = include_str!("../../../docs/archive.md");
+const PAGE: &str = include_str!("../../../docs/operations/archive.md");
 
 /// Runs both queries in a coin's directory; each must recompute what the ledger recorded.
 pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {

@@ -78,7 +78,7 @@ fn spellings(word: &str, description: &str) -> Vec<String> {
 
 #[test]
 fn every_command_and_flag_that_was_released_is_still_there() -> Result<()> {
-    compare("command", commands(&read("docs/commands.md")?))
+    compare("command", commands(&read("docs/reference/commands.md")?))
 }
 
 /// The text of each released configuration file, by its name.
@@ -126,7 +126,7 @@ fn collect_keys(section: &str, value: &toml::Value, keys: &mut Surface) {
 #[test]
 fn the_released_configurations_together_set_every_released_key() -> Result<()> {
     if is_recording() {
-        add(documented_keys(&read("ops/config/reference.md")?))?;
+        add(documented_keys(&read("docs/reference/configuration.md")?))?;
     }
     let mut set = Surface::new();
     for text in configurations()?.values() {

@@ -54,7 +54,7 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
     let sources = sources()?;
     let mut known = released("metric")?;
     if is_recording() {
-        let page = read("docs/metrics.md")?;
+        let page = read("docs/reference/metrics.md")?;
         let rows = page.lines().filter_map(|line| {
             let (name, rest) = line.strip_prefix("| `")?.split_once("` | ")?;
             Some((name, rest.split_once(' ')?.0))

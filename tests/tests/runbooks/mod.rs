@@ -203,7 +203,7 @@ async fn check_paid_exactly<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
 
 #[test]
 fn the_list_of_payout_states_has_every_alarm_and_names_tests_that_exist() -> Result<()> {
-    let page = read("docs/payout-states.md")?;
+    let page = read("docs/operations/payout-states.md")?;
     for kind in AlarmKind::ALL {
         ensure!(page.contains(&format!("`{kind}`")), "{kind} is not listed");
     }

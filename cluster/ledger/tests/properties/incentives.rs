@@ -1,4 +1,4 @@
-//! Rebates, commissions and bonuses in the naive model, as docs/incentives.md tells them.
+//! Rebates, commissions and bonuses in the naive model, as docs/mining/incentives.md tells them.
 //!
 //! It keeps every day's work and every single fee, counts the calendar off day by day, and makes a
 //! whole run at once. `tests/incentives` has what happens between the steps of one.

@@ -61,7 +61,7 @@ fn unreadable(subject: &str, error: ConfigError) -> Finding {
 async fn healthy(daemon: &Daemon, info: &Info, address: &Address) -> Finding {
     if let Err(error) = daemon.block_template(address).await {
         let advice = match error.unsupported_fork() {
-            Some(_) => "the network has forked; upgrade Raftpool (docs/monero.md)",
+            Some(_) => "the network has forked; upgrade Raftpool (docs/setup/monero.md)",
             None => "check the daemon's log and version",
         };
         return Finding::problem("daemon", error.to_string(), advice);

@@ -183,7 +183,8 @@ async fn wallet(
             "the wallet at {} has address {address}, which does not match pool.address",
             section.url
         );
-        let advice = "open the pool's wallet, or restore it from its seed (docs/one-node.md); \
+        let advice = "open the pool's wallet, or restore it from its seed \
+                      (docs/setup/single-node.md); \
                       to use another wallet, see `raftpool pool move-wallet --help`";
         return Ok(Finding::problem("wallet", seen, advice));
     }

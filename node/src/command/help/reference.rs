@@ -6,14 +6,14 @@ use clap::{Arg, Command, CommandFactory};
 
 use crate::command::Cli;
 
-/// `docs/commands.md`.
+/// `docs/reference/commands.md`.
 fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\
          This page is generated from the command-line help; do not edit it.\n\
          `raftpool COMMAND --help` prints the same text, and `raftpool man DIRECTORY` \
          generates man pages.\n\
-         Commands about one coin also take [`--coin NAME`](coins.md#commands).\n",
+         Commands about one coin also take [`--coin NAME`](../setup/coins.md#commands).\n",
     );
     let mut root = Cli::command();
     root.build();
@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn the_committed_reference_of_commands_is_what_the_program_takes() {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/commands.md");
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/commands.md");
         if std::env::var_os("UPDATE_EXPECT").is_some() {
             std::fs::write(&file, reference()).unwrap();
         }

@@ -288,7 +288,7 @@ mod tests {
 
     #[test]
     fn a_listing_is_read_back_as_the_same_settings() {
-        let manual = include_str!("../../../../docs/incentives-setup.md");
+        let manual = include_str!("../../../../docs/features/incentives.md");
         let rules = manual
             .split("```")
             .find_map(|part| part.strip_prefix("toml"));
