@@ -1,7 +1,47 @@
-//! The `raftpool` binary as a library: configuration, wiring and command line.
+//! The `raftpool` binary as a library: the CLI, configuration and wiring.
 //!
-//! Only this crate reads files of configuration, the environment, the wall clock and randomness,
-//! and hands them down. Read it in this order: [`command`], [`node`].
+//! Start reading at [`command`], which has one module for each command, and continue with [`node`].
+//!
+//! # Startup
+//!
+//! A node first starts the log, the admin socket and the API.
+//! Once it is a member of a cluster that has settings, it starts each coin's chain access, mining server
+//! and payout service (`node::launch`).
+//!
+//! # Modules
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `config` | One module for each section of the configuration file |
+//! | `coins` | The supported coins, behind the traits `CoinKind` and `Chain`. Each lets a node use another node's daemons and wallet, over at most one hop |
+//! | `node::coin` | A coin's state on this node; nothing in `node` refers to a coin's crates |
+//! | `node::price` | Polls the price sources on the leader; other code gets the price only from `LedgerView::current_price` |
+//! | `node::cluster_admin` | Status requests and changes that involve other nodes |
+//! | `node::drain` | Takes this node out of service gracefully |
+//! | `backup` | Copies backups to remote storage by content hash; each node writes and deletes only under its own prefix |
+//! | `clock` | Guards the node's time against jumps of the host's clock |
+//! | `dns` | The name server |
+//! | `doctor` | Checks a host and a node from outside; each coin checks its own daemons and wallet |
+//! | `https` | Reloads the API certificate |
+//! | `files`, `owner` | Write files atomically, and decide which user may write to a data directory |
+//!
+//! The package in `node/bin` adds the revision, the dashboard and the manual.
+//! The tests run a separate binary with fault injection (`tests/src/bin/raftpool-under-test.rs`), which
+//! the released binary does not include.
+//!
+//! # Invariants
+//!
+//! - This crate reads the configuration, the environment, the wall clock and randomness, and passes
+//!   them to the other crates.
+//! - A coin other than the default one starts in its own task, and its errors never stop the node.
+//! - A request for such a coin is wrapped (`coins::peers`), so that a release without coins rejects it.
+//! - The name server responds from memory, and only for its own zone.
+//! - A wallet signs for another node only if that node is the leader, and returns the transaction only
+//!   for an open payout.
+//! - A node mines a coin only while its configured address is the ledger's.
+//! - A block is never orphaned based only on other nodes' daemons, nor on a single daemon in a cluster.
+//! - Settings that affect funds are replicated, not local configuration: `[settings]` is applied as a
+//!   command.
 
 #![forbid(unsafe_code)]
 

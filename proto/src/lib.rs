@@ -1,6 +1,18 @@
-//! Generated types of everything that crosses a process or a version of the program.
+//! Generated types for everything that is stored or crosses a process boundary.
 //!
-//! No I/O and no logic: the ledger gives commands and records their meaning.
+//! | File in `proto/proto` | Contents |
+//! |---|---|
+//! | `command.proto` | The commands that change the ledger |
+//! | `ledger.proto` | The ledger's records |
+//! | `node.proto` | Requests between nodes, which consensus carries as opaque bytes |
+//! | `peer.proto` | The peer service; its code is generated in `cluster/raft`, because it needs tokio |
+//! | The other files | The commands and records of one subject each |
+//!
+//! # Invariants
+//!
+//! - The crate contains no logic and no I/O; the ledger gives commands and records their meaning.
+//! - Tags are never reused.
+//! - Every amount, time and difficulty states its unit where it is defined.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

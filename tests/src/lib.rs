@@ -1,8 +1,9 @@
-//! What needs several crates or processes: end to end, faults, crashes, and the shape of the house.
+//! Tests that need several crates or processes: end-to-end flows, faults, crashes and the structure of
+//! the workspace.
 //!
-//! The library holds the shared means: pools and clusters as real processes, proxies between
-//! nodes, an operator's commands, a scripted miner, a load generator as a process, runs under
-//! faults with their audit, waiting for conditions, and seeds.
+//! This library holds their shared support: pools and clusters as real processes, proxies between nodes,
+//! operator commands, a scripted miner, a load generator, chaos runs with their audit, waiting for
+//! conditions, and seeds.
 
 #![forbid(unsafe_code)]
 

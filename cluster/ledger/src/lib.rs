@@ -1,12 +1,60 @@
-//! The pool's books as a pure, deterministic state machine.
+//! The pool's ledger, as a pure, deterministic state machine.
 //!
-//! No clock, no randomness, no floats, no I/O: [`apply()`] folds a [`command::Command`] into an
-//! ordered key-value state and returns an [`Outcome`], which is a value also when it is a
-//! refusal. Whatever persists the state implements [`StateRead`]; whoever only reads uses
-//! [`view::LedgerView`]; whoever talks to the cluster uses the [`Cluster`] handle.
+//! [`apply()`] applies a [`command::Command`] to an ordered key-value state and returns an [`Outcome`].
+//! A rejection is an outcome too.
+//! Storage implements [`StateRead`], readers use [`view::LedgerView`], and other crates access the
+//! cluster through the [`Cluster`] handle.
 //!
-//! Each subject is a module of its own: what its commands do, how it is read (`view`), and how it is
-//! verified (`verify`).
+//! # Core
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `commands` | The single table of commands, with their versions and handlers |
+//! | `key::table` | The single table of records. Keys are typed, so reading a record as the wrong type does not compile |
+//! | `draft` | A command's changes, which are discarded if it is rejected |
+//! | `access` | Who may use each command, and what it does to funds. The panel's role check reads it, and a property test compares it with the ledger's behaviour |
+//! | `invariant` | The invariants by ID, starting at L1, and the checks that run on every command |
+//! | `verify` | Makes every subject recompute its totals from individual records |
+//! | `testing` | An in-memory cluster |
+//!
+//! # Subjects
+//!
+//! Each subject, such as `shares`, `window`, `blocks`, `payouts` or `terms`, is a directory with its
+//! command handlers (`mod.rs`), queries (`view.rs`) and consistency checks (`verify.rs`).
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `journal`, `accounts` | Double-entry accounting. An overpayment becomes the miner's debt |
+//! | `accounts::opening` | Credits balances imported from another pool, once per address |
+//! | `shares::batches` | Rejects batches that were already applied |
+//! | `blocks::weights`, `blocks::settlement` | Freeze each miner's weight when a block is found, and distribute the reward |
+//! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
+//! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
+//! | `sales` | Buys balances that are paid through a payment gateway (`docs/internals/sales.md`) |
+//! | `incentives` | Sets aside part of each fee. The daily run pays rebates and commissions only from that amount, and bonuses only from the bonus pool |
+//! | `users`, `groups`, `notices`, `operators` | User accounts, worker groups, notifications and roles |
+//! | `archive` | Replaces old months with summaries, and lets views read them from the archive (`docs/internals/pruning.md`) |
+//! | `wallet_move` | Replaces a coin's own address once no payout of the former wallet can execute |
+//!
+//! # Coins
+//!
+//! Every key starts with the coin's number.
+//! Each kind of record is global or exists once per coin, and `coin` presents one coin's records
+//! together with the global ones.
+//! A command runs under the coin that it names, and reaches other coins through `Draft::in_coin`.
+//! Commands that concern the whole pool run under the default coin, which has the pool-wide settings
+//! and their audit log.
+//! An address belongs to one coin, and amounts of different coins are never added.
+//!
+//! # Invariants
+//!
+//! - The crate uses no clock, randomness, floating point, threads or I/O, and depends on neither tokio
+//!   nor RocksDB.
+//! - Commands are atomic: a command applies all of its changes, or changes only the index, time and
+//!   digest.
+//! - Funds move only through `Draft::transfer` and `Draft::transfer_of`, and all accounts sum to zero
+//!   after every command.
+//! - Only `shares::schemes` decides how a share is paid.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

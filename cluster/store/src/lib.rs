@@ -1,16 +1,32 @@
-//! What a node keeps on disk, in RocksDB: the Raft log, the ledger's state and its snapshots.
+//! A node's data directory: the Raft log, the ledger's state and its snapshots, on RocksDB.
 //!
-//! [`Store::open`] checks the data directory's header, takes its lock and opens two databases:
-//! `raft/` (log entries, vote, committed and purged positions) and `state/` (the ledger and the
-//! position it was applied to). [`LogStore`] acknowledges an append only after `fsync`;
-//! [`StateStore`] writes without one, because the log makes the state again. A snapshot is a
-//! RocksDB checkpoint of `state/`.
+//! [`Store::open`] checks the directory's header, takes its lock and opens two databases.
+//! `raft/` holds the log entries, the vote, and the committed and purged positions.
+//! `state/` holds generations of the ledger, with the position that was last applied.
+//! [`LogStore`] acknowledges an append only after `fsync`.
+//! [`StateStore`] writes without one, because the state can be rebuilt from the log.
 //!
-//! Surprising: the first failed write or `fsync` stops the store for good ([`FailStop`]). The
-//! kernel may have dropped the pages that failed, so neither a retry nor RocksDB's own recovery
-//! proves anything; only a restart reads what is really on the disk.
+//! | Module | Contents |
+//! |---|---|
+//! | `header` | The directory's format and identity, and migrations |
+//! | `log` | Two threads: one writes entries in order, and the other syncs everything written since its previous sync |
+//! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
+//! | `state::cache` | The record cache, which only the state writer reads |
+//! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
+//! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
-//! This is the only crate that links RocksDB. It knows nothing of peers and elections.
+//! Each backup is a complete directory, in which unchanged files are hard links to the previous backup.
+//! A new backup takes over the archive directory of an expired one, and checks archive files against
+//! the hashes in its own ledger, as a restore does.
+//!
+//! # Invariants
+//!
+//! - This is the only crate that links RocksDB, and it has no knowledge of peers or elections.
+//! - Data on disk uses Raftpool's own checksummed encoding, never openraft's serialization.
+//! - A write is acknowledged only after the `fsync` that covers it.
+//! - The first failed write or `fsync` stops the store permanently ([`FailStop`]).
+//!   The kernel may have discarded the data, so neither a retry nor RocksDB's recovery proves anything;
+//!   only a restart reads what is on the disk.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,22 +1,49 @@
-//! The pool over HTTP: REST under `/api/v1`, metrics, health, and the dashboard's files.
+//! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
+//! dashboard's files.
 //!
-//! Every answer is computed from one consistent read of the ledger and carries the log index of
-//! that read, so a client that moves to another node can ask for a state that is "not older".
-//! The public listener reads, and proposes what owners of addresses and [`Accounts`] change of their
-//! own. Operators have [`admin`], on a Unix-domain socket, and the [`panel`]: all other
-//! commands are proposed there. The cluster is known only as the [`raftpool_ledger::Cluster`]
-//! handle. What only the running process knows comes through [`LiveFacts`], and what it knows of the
-//! other nodes through [`ClusterControl`].
+//! Operators use [`admin`], on a Unix domain socket, and the [`panel`].
+//! The crate knows the cluster only as the [`raftpool_ledger::Cluster`] handle.
+//! The state of the running process comes through [`LiveFacts`], and that of the other nodes through
+//! [`ClusterControl`].
 //!
-//! Each coin is served by the same handlers over its own view of the ledger; `coins` selects one by the
-//! prefix of the path.
+//! # Requests
 //!
-//! [`dto`] says what answers look like, `readers` how they are read from the ledger, `parameters` what
-//! can be asked for, and `routes` and [`admin`] put them together. Ledger types are never serialized.
-//! [`paths`] names what the command line asks for, with the types of question and answer.
+//! | Module | Contents |
+//! |---|---|
+//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::word`) |
+//! | `readers`, `reading` | Build responses from the ledger, in a single read per request |
+//! | `parameters` | The request parameters |
+//! | `routes`, [`admin`], `router` | The handlers, and the mapping from paths to handlers |
+//! | [`paths`] | The endpoints that the CLI uses, with their request and response types |
+//! | `guard`, `owners` | The checks common to all requests; proof of address ownership |
+//! | `accounts`, `groups`, `notices` | Login ([`Accounts`]), and the endpoints for logged-in users |
+//! | [`panel`] | Exposes the admin socket's handlers to the roles in `panel::rights` |
+//! | `panel::health` | The source of all health reports |
+//! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
+//! | `document` | Generates the OpenAPI document from the code |
 //!
-//! What may surprise: the health answers are made here, but `/livez` touches neither the
-//! cluster nor the daemons, so that a node that waits for a quorum is not restarted for it.
+//! # Serving
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `server::apps` | A router and handler state for each coin, with limits shared between coins |
+//! | `coins::routing` | Removes the prefix `/coins/NAME` and selects the router |
+//! | `server::tls` | Distinguishes TLS from plain HTTP by the first byte |
+//! | `server::http2`, `server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
+//! | `events` | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
+//! | `health` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
+//!
+//! # Invariants
+//!
+//! - Each response comes from one consistent read and includes its log index, so a client that moves to
+//!   another node can request a state that is at least as recent.
+//! - The public listener proposes only logins and the changes that address owners and users make to
+//!   their own data.
+//!   Every other change comes through the admin socket or the admin panel, with an author and a reason.
+//! - The ledger checks sessions and roles at the command's position in the log.
+//! - Ledger types are never serialized, and amounts and work are returned as decimal strings.
+//! - `/livez` queries neither the cluster nor a daemon, so a node is not restarted while it waits for a
+//!   quorum.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,8 +1,26 @@
 //! Payment gateways: the leader pays for sales through PayPal Payouts or Stripe Connect.
 //!
-//! A [`Driver`] runs one provider for one coin. The ledger decides what is sold and what may happen
-//! next; the driver calls the [`Provider`] and records what it learns. A request that can create a
-//! payment is sent only after its attempt is committed, and always with the sale's own key.
+//! A [`Driver`] runs one provider for one coin.
+//! The ledger decides what is sold and what may happen next; the driver calls the [`Provider`] and
+//! records the result.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `paypal`, `stripe` | The providers |
+//! | `driver::send` | Advances the reserved sales |
+//! | `driver::reconcile` | Compares sales with the provider's list, by key |
+//! | `driver::keyless` | Matches a payment by transaction ID if PayPal omits the key |
+//! | `fake` | Imitates both providers for tests and the demo |
+//!
+//! # Invariants
+//!
+//! - A request to pay is sent only after its attempt is committed, always with the sale's own key, and
+//!   only while the provider still keeps that key.
+//! - Without an operator, coins return to a balance only if a sale's only effective attempt is
+//!   rejected, or the provider's own record says that the payment failed or was returned.
+//!   From command version 12, a refund moves no coins until an operator settles it.
+//! - Decisions depend on status codes and structured fields.
+//!   A provider's message is never stored or logged.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,12 +1,20 @@
-//! Notices: what is told, and the ways it takes.
+//! Notifications: the events that cause them, and the channels that deliver them.
 //!
-//! [`Ways`] sends one [`Message`] to one [`Contact`]. On the leader, [`Service`] runs the loops: the
-//! [`Watcher`] finds workers in trouble by the rules of [`judge`], the [`AlarmWatch`] passes the
-//! pool's alarms on, and the [`Sender`] works the ledger's outbox off. What was found and what was
-//! sent is in the ledger; memory only sets the pace.
+//! [`Ways`] sends one [`Message`] to one [`Contact`] through a channel.
+//! On the leader, [`Service`] runs these loops:
 //!
-//! All coins share the outbox and the sender. Workers and alarms are watched separately for each coin
-//! that the ledger has.
+//! - The [`Watcher`] detects worker problems, using the rules in [`judge`].
+//! - The [`AlarmWatch`] forwards the pool's alarms.
+//! - The [`Sender`] claims a notification in the ledger's outbox, sends it, and records the result.
+//!
+//! All coins share the outbox and the sender.
+//! Workers and alarms are watched separately for each coin in the ledger.
+//!
+//! # Invariants
+//!
+//! - Findings and deliveries are recorded in the ledger; in-memory state only controls timing.
+//! - An SMS is retried only when it is certain that it was not sent.
+//! - Outgoing connections go only to the IP address that `guard` has checked.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,27 +1,63 @@
-//! Leader duties around money: settle found blocks, and execute payouts exactly once.
+//! The leader's financial duties: settling found blocks, and executing each payout exactly once.
 //!
-//! Three control loops compare the ledger with the chain and take one step at a time: the *block
-//! settler* brings found blocks to an end, the *payout driver* brings the open payouts to an end and
-//! opens the next one, and the *scanner* walks the stable blocks of the whole network, sums up what
-//! they pay in fees, and reports those that pay the pool without being in its books. They keep nothing
-//! that matters in memory: whoever leads continues from the ledger. So does a fourth, the
-//! *credit runner*, which takes the steps of the daily run of rebates, commissions and bonuses.
+//! The service knows a coin only through the traits of [`raftpool_coin::payout`].
+//! It holds no keys: the wallet builds and signs, and the daemons broadcast.
 //!
-//! How a payout stays exactly once, whatever dies or does not answer:
+//! # Control loops
 //!
-//! 1. A reservation binds payees and amounts to one *slot* of the chain, which executes at most one
+//! Each loop (`control_loop`) starts from the ledger and takes one step at a time.
+//!
+//! | Module | Loop |
+//! |---|---|
+//! | `settler` | Settles or orphans found blocks |
+//! | `driver` | Completes the open payouts and opens the next one |
+//! | `scanner` | Reads stable blocks, to sample network fees and to find the pool's blocks that are missing from the ledger |
+//! | `credits` | Proposes the steps of the daily incentive run |
+//!
+//! # Exactly once
+//!
+//! 1. A reservation binds payees and amounts to one *slot*, and the chain executes at most one
 //!    transaction per slot.
-//! 2. Bytes are sent only out of the ledger, hence never before they are committed, and a commit is
-//!    refused when its proposer's term is over.
-//! 3. Only execution at or below the stable topoheight ends a payout. Until then the same bytes are
-//!    sent again; a further variant has the same slot. Nothing is given back once bytes exist.
-//! 4. No error and no "not found" is ever taken for an answer.
+//! 2. Transaction bytes are read from the ledger before broadcast, so they are never sent before they
+//!    are committed. The commit is rejected if its proposer's term has ended.
+//! 3. Only an execution at or below the stable topoheight confirms a payout. Until then the same bytes
+//!    are sent again, and a further variant has the same slot.
+//! 4. An error or a "not found" response is never treated as a definitive result.
 //!
-//! A slot is a nonce of the pool's account, or a wallet output. The service knows a coin only through the
-//! traits of [`raftpool_coin::payout`].
+//! A slot is a nonce of the pool's account, or a wallet output.
+//! With nonces, one payout is open at a time.
+//! With outputs, a payout is bound to its inputs when it is reserved, and every variant spends the first
+//! input, the *anchor*.
+//! Open payouts share no input.
 //!
-//! This crate does not read clocks, files or the environment, and holds no keys: the wallet builds
-//! and signs, the daemons send.
+//! # Modules
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `plan` | Selects payees and amounts for both real and simulated payouts |
+//! | `plan::search` | When the wallet fails, probes the payees one by one, and quarantines those on whom it fails |
+//! | `plan::claims` | The payees and inputs of a forcibly abandoned payout go only to a payout with the same anchor |
+//! | `driver::reservation`, `driver::build`, `driver::signed` | Reserve a payout, have it signed, and broadcast it |
+//! | `decision` | Chooses the next action from the state of slots, executions and the mempool |
+//! | `driver::lanes` | Drives several open payouts in turn |
+//! | `driver::eviction` | Makes daemons validate a transaction again when blocks keep leaving it out |
+//! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
+//! | `settler::distribution` | Distributes a block with many miners in several steps |
+//! | `chain` | The rules for trusting daemons and choosing wallets |
+//! | `reconciliation` | Accounts for every wallet transaction that is on the chain but not in a restored ledger, from the start of the pool's history (`wallet_start`) |
+//! | `reconciliation::payees` | Classifies each payee as certain, guessed or unknown |
+//!
+//! # Invariants
+//!
+//! - All state that affects correctness is in the ledger; in-memory state only controls timing.
+//! - A block is settled only when every other trusted, up-to-date daemon agrees.
+//! - A block is orphaned only if it is repeatedly reported as unordered or unknown, long after it should
+//!   have become stable, by daemons that are in sync with their peers, and while no configured daemon is
+//!   unreachable.
+//! - A block that pays another address never becomes final and raises an alarm, unless it was recorded
+//!   before a move to another wallet.
+//! - The scanner's findings never move funds.
+//! - A wallet's balance and history are used only if they agree with the ledger (`wallet_trust`).
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,8 +1,9 @@
-//! What accounts keep secret, and how people prove who they are: the one place that seals and opens.
+//! Encryption, passwords and two-factor authentication.
 //!
-//! The books are replicated, backed up and exported, so a password's hash, a TOTP secret or a contact
-//! enters them only sealed by the [`Keyring`], whose keys are a file of each node. Nothing here reads a
-//! clock or draws randomness: callers hand both in.
+//! The ledger is replicated, backed up and exported, so a password's hash, a TOTP secret or a contact
+//! enters it only after the [`Keyring`] has encrypted or hashed it.
+//! The keys are in a file on each node, and only this crate decrypts.
+//! Callers pass in the time and randomness.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

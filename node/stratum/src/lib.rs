@@ -1,16 +1,57 @@
-//! The mining server of one coin, whichever it is: listeners, logins, difficulty, share verification, and
-//! the path of shares and blocks into the cluster. A process runs one server for each coin.
+//! The mining server: listeners, logins, difficulty adjustment, share verification and batching, and the
+//! handling of found blocks.
 //!
-//! | module | what |
+//! A node runs one server for each coin.
+//! Sessions, jobs and statistics are in memory, and are lost when the process exits.
+//!
+//! | Module | Contents |
 //! |---|---|
-//! | `server` | listeners, TLS, proxies, a task for each connection |
-//! | `dialect` | the traits of a mining protocol; line framing |
-//! | `login` | who a miner is, and whether it is let in |
-//! | `difficulty` | how hard a worker's shares are |
-//! | `share` | the way of a share, from the cheap checks to its answer |
-//! | `abuse` | what a hostile miner can cost others: nothing |
-//! | `coin`, `context` | what a coin provides, and what its protocols may use |
-//! | `shared`, `client` | the state of all connections, and of one |
+//! | `server` | Listeners, the PROXY header and TLS (`server::arrival`), and one task per connection |
+//! | `dialect` | The traits that a mining protocol implements, and line framing |
+//! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
+//! | `difficulty` | The difficulty of each worker's shares |
+//! | `share` | A share, from the cheap checks to its response |
+//! | `abuse` | Protection against hostile miners |
+//! | `coin`, `context` | What a coin provides, and the API that its protocols call |
+//! | `shared`, `client` | The state of all connections, and of one |
+//!
+//! # Share processing
+//!
+//! This is also the suggested reading order.
+//!
+//! 1. `server::connection` reads a length-limited line through `dialect::lines`.
+//! 2. The coin's session parses it and looks up the job.
+//! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
+//! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.
+//! 5. `share::credit` adds it to a batch, which `share::proposer` proposes until its outcome is known or
+//!    it times out. `share::blocks` submits and records a block.
+//! 6. `share::answers` sends the response, updates the counters and writes the log line.
+//!
+//! # Difficulty
+//!
+//! Difficulty changes only on statistical evidence.
+//! `difficulty::evidence` tests how well the current difficulty explains each run of recent shares, using
+//! a likelihood ratio of Poisson processes, and `difficulty::vardiff` sets the threshold for a change.
+//! `difficulty::load` raises difficulty under load.
+//! `login::authorize` restores a worker's difficulty from the ledger.
+//!
+//! # Abuse protection
+//!
+//! Protection escalates in four steps, ordered by their cost to honest miners:
+//!
+//! 1. Fair queuing by connection and IP address (`share::fair_queue`).
+//! 2. Reserving the last connection slots for known workers (`abuse::shedding`, `abuse::eviction`).
+//! 3. Banning workers by their ratio of invalid shares (`abuse::reputation`, `abuse::bans`).
+//! 4. Blocking an IP address on one node (`abuse::blocked_addresses`).
+//!
+//! Worker names are public, so a known name alone earns only a turn in the queue and a connection slot; a
+//! connection is trusted once it has an accepted share.
+//! Until a worker's first accepted share, its rejections are kept only in memory (`abuse::newcomers`),
+//! because anyone can create worker names at no cost.
+//! Invalid shares sent under the name of a worker that is mining elsewhere cause a ban of the sender's IP
+//! address.
+//! `abuse::ledger_bans` matches the operators' bans of addresses and networks at login and when the bans
+//! change, never per share.
 //!
 //! # Adding a coin
 //!
@@ -19,42 +60,21 @@
 //! [`Context::authorize`], gives each job a difficulty with [`Context::difficulty_for`], and passes shares
 //! to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
 //!
-//! # The way of a share
+//! # Invariants
 //!
-//! It is also the order to read in. No step comes twice:
+//! Most tests of this crate are in `node/xelis/mining/tests`, and `docs/internals/testing.md` lists those
+//! of the guarantees P1, P2, P6, P7, P9 and P11.
 //!
-//! 1. `server::connection` waits for what the miner sends, and has it read by
-//! 2. `dialect::lines`, which hands each line to its session:
-//! 3. the coin's session parses it and finds the job it is for.
-//! 4. `share::submit` makes the cheap checks: was it sent before, is there room?
-//! 5. `share::verify` hashes it, in turn with others (`share::fair_queue`), and looks at the hash.
-//! 6. `share::credit` has it stored in a batch, by `share::proposer`; a block goes to the daemons and
-//!    into the books by `share::blocks`.
-//! 7. `share::answers` says what came of it, and the connection writes that.
-//!
-//! # What it promises
-//!
-//! And the test that tries to break it, in `node/xelis/mining`:
-//!
-//! - P1: "accepted" is written after the share's batch is committed and applied (module
-//!   `share::credit`; `nothing_is_accepted_before_it_is_committed`).
-//! - P2: a batch keeps its id through all attempts to store it (modules `share::proposer`,
-//!   `share::credit`; `a_batch_whose_answer_was_lost_is_credited_once`), and a share is recognized
-//!   when it comes again (module `share::submit`; `a_share_sent_twice_is_credited_once`).
-//! - P6: without a quorum jobs go on and shares get an error that says so
-//!   (`without_a_quorum_shares_get_an_error_and_jobs_go_on`).
-//! - P7: a worker's difficulty comes from the replicated state
-//!   (module `login::authorize`; `difficulty_continues_after_a_reconnect`), and so does a ban (module
-//!   `abuse::bans`; `a_ban_made_by_one_node_holds_on_another`).
-//! - A token that is revoked lets nobody in, on no node (modules `login::gatekeeper`,
-//!   `server::tokens`; the tests in `tests/stratum/tokens.rs`).
-//! - P9: a hostile miner costs its own connection (modules `abuse`, `server::connection`,
-//!   `share::fair_queue`; the tests in `tests/stratum/hostile.rs`, `bans.rs`, `places.rs` and
-//!   `attacks.rs`).
-//!
-//! Only what is in this crate's own memory is lost with the process: sessions, jobs and
-//! statistics. The crate knows the cluster as a handle, the coin as a trait, and it reads neither
-//! configuration nor a wall clock nor random numbers by itself.
+//! - "Accepted" is sent only after the share's batch is committed and applied, and all share responses
+//!   are sent from `share::answers`.
+//! - A batch keeps its ID through all attempts to store it.
+//! - A share's difficulty is fixed before its hash can be known.
+//! - Hashing never runs on the network runtime.
+//! - A share that meets the block target is submitted to the daemons before any other processing.
+//! - A share never counts against its miner if it cannot be hashed, its job was withdrawn, or a failover
+//!   caused its rejection.
+//! - A revoked token is rejected on every node, and a ban made by one node holds on the others.
+//! - The crate depends on no coin's crate, not even in tests.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,9 +1,23 @@
-//! Monero as the pool sees it: addresses, block templates, and clients for `monerod` and
+//! Monero's addresses, message signatures and block templates, and clients for `monerod` and
 //! `monero-wallet-rpc`.
 //!
-//! The clients check a response's `status` before any other field, and decide by codes, flags and chain
-//! state, never by the text of an error. The wallet only builds transactions; daemons send them.
 //! Amounts are atomic units of 10^-12 XMR.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `transport` | How the clients reach a server: HTTP with digest authentication, or another node |
+//! | `daemon_set` | Sends queries to healthy daemons, and blocks and transactions to all |
+//! | `payment` | Finds rewards with the view key, and verifies whom a signed transaction pays |
+//! | `regtest` | Runs the real daemon and wallet on a private chain |
+//!
+//! # Invariants
+//!
+//! - A response's `status` is checked before any other field.
+//!   Decisions depend on codes, flags and chain state, never on the text of an error.
+//! - A template is used only if its block version is supported and its hashing blob equals the
+//!   daemon's.
+//! - A block is accepted only when the main chain has it.
+//! - The wallet builds transactions and never sends them.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,15 +1,23 @@
 //! Monero for the mining server (`raftpool_stratum`): jobs, proof of work, blocks, and the stratum
 //! protocol of XMRig.
 //!
-//! | module | contents |
+//! | Module | Contents |
 //! |---|---|
-//! | `coin` | the traits of the server, implemented; [`start`] |
-//! | `templates` | requests templates, and decides when jobs are published or withdrawn |
-//! | `jobs`, `feed` | the newest job and the age of the others; what the node sees of them |
+//! | `coin` | Implements the server's traits; [`start`] |
+//! | `templates` | Requests templates, and decides when jobs are published or withdrawn |
+//! | `jobs`, `feed` | The newest job and the age of the others; the node's view of them |
 //! | `hasher`, `work` | RandomX; what a miner hashed, and why it is valid only once |
-//! | `block` | submission of a found block |
-//! | `messages`, `session` | the protocol: the first parses and writes, the second decides |
-//! | [`miner`] | a small miner for the demo and for tests |
+//! | `block` | Submission of a found block |
+//! | `messages`, `session` | The protocol's encoding and its logic |
+//! | [`miner`] | A small miner for the demo and for tests |
+//!
+//! # Invariants
+//!
+//! - Every job that is sent has its own extra nonce, so a work is valid on one connection and at one
+//!   difficulty.
+//! - A failure of the hasher never counts against a miner.
+//! - Without a supported template or a hasher there are no jobs, and no miner stays connected.
+//! - The reward in a share excludes fees.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,8 +1,23 @@
 //! Monero for the payout service: the traits of [`raftpool_coin::payout`] over its daemons and wallets.
 //!
-//! A slot is a wallet output, and a block of the pool is one whose reward the pool's view key finds.
-//! A wallet, this node's or a peer's, only lists outputs and signs. The node that uses a transaction
-//! verifies it from its bytes.
+//! A slot is a wallet output.
+//! A wallet, whether this node's or a peer's, only lists outputs and signs.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `rules` | The stability depths and the shape of transactions |
+//! | `local` | Makes this node's wallet spend a payout's inputs |
+//! | `server` | Lends that wallet to the leader |
+//! | `wallet` | Checks a transaction against its payout |
+//!
+//! # Invariants
+//!
+//! - A block is the pool's only if the pool's view key finds its whole reward.
+//! - The node that stores a transaction verifies its payees, amounts, change, inputs and fee from its
+//!   bytes.
+//! - Nothing depends on which outputs an earlier build left frozen.
+//! - A lent wallet returns a signed transaction only for an open payout of its own ledger, and only to
+//!   the leader.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -3,11 +3,23 @@
 //! RandomX is C++ code that generates machine code at run time and needs gigabytes of memory.
 //! Running it in the hasher process keeps a crash or an out-of-memory kill away from the log, and
 //! lets the node keep systemd's `MemoryDenyWriteExecute`.
+//! This crate contains both ends of the Unix socket between them.
 //!
-//! - [`HasherPool`] runs in the node. It starts and restarts the hasher and sends it requests.
-//! - [`serve`] is the hasher's main function.
-//! - `protocol` defines the messages between them.
-//! - `engine` wraps the RandomX library, and is the only module with unsafe code.
+//! | Module | Contents |
+//! |---|---|
+//! | `pool` | [`HasherPool`], the node's blocking client |
+//! | `pool::supervisor` | Restarts a hasher that exits or hangs |
+//! | `child` | [`serve`], the main function of `raftpool hasher` |
+//! | `child::plan` | Decides which datasets fit in memory |
+//! | `protocol` | The messages between the node and the hasher |
+//! | `engine` | Wraps the RandomX library, and is the only module with unsafe code |
+//!
+//! # Invariants
+//!
+//! - The node's process never runs RandomX.
+//! - A hash request never creates a seed.
+//! - A hasher computes nothing before it has passed a known-answer test, and exits when its connection
+//!   closes.
 
 #![deny(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

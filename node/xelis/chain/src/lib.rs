@@ -1,8 +1,25 @@
-//! The coin: XELIS addresses, blocks, daemons and wallets, behind small traits.
+//! XELIS addresses, header and work codecs, the template feed, and clients for the daemon and wallet.
 //!
-//! Nothing here knows the pool's books or its miners. What a daemon or wallet says is decoded
-//! strictly; what it did not say is never guessed: "unknown" stays unknown, and a call whose
-//! outcome is open says so ([`ChainError::is_ambiguous`]).
+//! The crate has no knowledge of the ledger or of miners.
+//!
+//! | Item | Contents |
+//! |---|---|
+//! | `MiningDaemon` | The trait for templates and block submission |
+//! | `PayoutDaemon` | The trait for nonces, transactions and ordered blocks |
+//! | `Wallet` | The trait for building and signing transactions |
+//! | `daemon_set` | Presents a list of daemons as a single daemon |
+//! | `daemon_client::refusal` | Interprets error codes and kinds |
+//! | `daemon_client::look` | Determines the status of a block or transaction |
+//!
+//! # Invariants
+//!
+//! - Addresses and responses are decoded strictly, and missing information is never guessed.
+//! - Decisions depend on structure and state, not on error text.
+//! - When daemons respond differently to a block or transaction, an unknown outcome takes precedence over
+//!   a rejection (`broadcast`).
+//! - A call with an unknown outcome is marked as such ([`ChainError::is_ambiguous`]).
+//! - Events are hints, and polling is authoritative.
+//! - The wallet builds and signs transactions but never broadcasts them.
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

@@ -1,15 +1,18 @@
-//! A simulated XELIS network: daemons, wallets and getwork over one chain in memory.
+//! A simulated XELIS network: daemons, wallets and getwork on one in-memory chain.
 //!
-//! [`Devnet::start`] serves the JSON-RPC of the official daemon and wallet, the daemon's events and
-//! its getwork WebSocket, in the words of one release or another ([`Dialect`]). Blocks have real headers and real proof of work, the
-//! chain is a graph with tips, side blocks, reorders and stability, and every nonce executes once.
-//! What is not real is the cryptography of the payments: amounts are plain numbers.
+//! [`Devnet::start`] serves the JSON-RPC of the official daemon and wallet, the daemon's events and its
+//! getwork WebSocket, with the messages of a chosen release ([`Dialect`]).
+//! Blocks have real headers and real proof of work, and every nonce executes once.
+//! The chain is a graph with tips, side blocks, reordering and stability.
+//! Payment cryptography is not real: amounts are plain numbers.
 //!
-//! Tests and the demo use it in place of a network. [`Control`] makes things happen that a pool
-//! must survive: reorders, orphans, lost answers, daemons that fall behind. [`Control::state`] says
-//! what really happened.
+//! The simulation follows the chain's own rules and has no knowledge of pools, so payout tests can use it
+//! as an independent oracle.
+//! [`Control`] injects the faults that a pool must survive: reordering, orphans, lost responses and
+//! daemons that fall behind.
+//! [`Control::state`] reports what actually happened.
 //!
-//! Nothing here reads the environment or the wall clock; see [`DevnetConfig`].
+//! The crate reads neither the environment nor the wall clock; see [`DevnetConfig`].
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

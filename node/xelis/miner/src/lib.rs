@@ -1,12 +1,12 @@
-//! A CPU miner over stratum: what `raftpool miner` and the demo mine with. And [`load`]: thousands
-//! of emulated miners that do not hash, for measuring pools.
+//! A CPU miner for `raftpool miner` and the demo, and a load generator.
 //!
-//! [`Miner::start`] hashes on threads of its own, away from the network runtime, and keeps one
-//! connection to the first pool that lives. Nothing here reads configuration, arguments or
-//! randomness; the caller passes them in.
+//! [`Miner::start`] hashes on its own threads, away from the network runtime, and keeps one stratum
+//! connection to the first pool that responds.
+//! Start reading at [`MinerConfig`] and `protocol`, then `connection`, `failover` and `hashing`.
 //!
-//! Reading order: [`config`](MinerConfig) and the wire words first, then one connection, the
-//! failover between pools, and the hashing threads.
+//! [`load`] emulates thousands of miners without hashing.
+//! It schedules shares in advance and measures latency from the scheduled time, so a slow pool cannot
+//! hide its latency by slowing the test (coordinated omission).
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

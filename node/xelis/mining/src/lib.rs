@@ -1,15 +1,17 @@
 //! XELIS for the mining server (`raftpool_stratum`): jobs, proof of work, blocks and three protocols.
 //!
-//! | module | contents |
+//! | Module | Contents |
 //! |---|---|
-//! | `coin` | the traits of the server, implemented; [`start`] |
-//! | `templates`, `jobs`, `parents` | templates become jobs, never timestamped before their parents |
-//! | `work`, `extra_nonce`, `spelling` | the 112 bytes that a miner hashes; the names of the algorithm |
-//! | `block` | submission of a found block |
-//! | `listeners` | which protocol serves a connection |
-//! | `stratum`, `xatum`, `getwork` | the protocols: `messages` parses and writes, `session` decides |
-//! | `works`, `sent_works` | the job of a complete work, as Xatum and getwork miners return it |
-//! | `address` | addresses and signatures |
+//! | `coin` | Implements the server's traits; [`start`] |
+//! | `templates`, `jobs`, `parents` | Turn templates into jobs, which are never timestamped before their parents |
+//! | `work`, `extra_nonce`, `spelling` | The 112 bytes that a miner hashes; the names of the algorithm |
+//! | `block` | Submission of a found block |
+//! | `listeners` | Selects a connection's protocol; a stratum listener recognizes Xatum by the first line |
+//! | `stratum`, `xatum`, `getwork` | The protocols, each with its encoding (`messages`) and logic (`session`); getwork uses WebSockets |
+//! | `works`, `sent_works` | Look up the job of a complete work, which is what Xatum and getwork miners submit |
+//! | `address` | Addresses and signatures |
+//!
+//! The integration tests of this crate also cover the coin-neutral server.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -1,13 +1,17 @@
-//! Proof of work of XELIS: the three versions of XelisHash, difficulty and target.
+//! The proof of work of XELIS: three versions of XelisHash, 256-bit difficulty, and targets.
 //!
-//! [`Hasher`] turns a 112-byte work into its hash, [`Target`] says whether that hash is a solution.
-//! Versions 2 and 3 exist twice: `portable` follows the definition word by word, `fast` does
-//! the same arithmetic with the divisions and square roots a processor is quick at. Both must give
-//! the same bytes for every input, also where the algorithm itself is odd: the square root of
-//! version 3 is not a square root for the largest numbers (see `arithmetic`).
+//! [`Hasher`] hashes a 112-byte work, and [`Target`] decides whether the hash is a solution.
+//! Version 1 comes from the published crate.
+//! Versions 2 and 3 have two implementations: `portable` follows the specification, and `fast` uses the
+//! divisions and square roots that a processor computes quickly.
 //!
-//! This crate knows nothing of blocks, jobs or networks. It never panics, whatever the bytes, and
-//! it depends on no wrap-around of plain operators, so it may be built with overflow checks.
+//! # Invariants
+//!
+//! - Both implementations produce the same bytes for every input, including the algorithm's quirks: the
+//!   square root of version 3 is inexact for the largest numbers (see `arithmetic`).
+//! - No input causes a panic.
+//! - No plain operator relies on wrapping, so the crate can be built with overflow checks.
+//! - The crate has no knowledge of blocks, jobs or networks.
 
 #![deny(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
