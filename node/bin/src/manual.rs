@@ -18,7 +18,7 @@ pub(crate) const PAGES: &[ManualPage] = pages! {
     "payments", "mining/payments.md", "how miners are paid";
     "incentives", "mining/incentives.md", "fee tiers, referrals and bonuses";
     "accounts", "mining/account.md", "user accounts for tracking several addresses";
-    "groups", "mining/groups.md", "worker groups";
+    "groups", "mining/account.md", "worker groups";
     "notifications", "features/notifications.md", "notifications by email, SMS, chat or webhook";
     "one-node", "setup/single-node.md", "run a single-node pool";
     "migration", "setup/migration.md", "switch from xelis-pool or Miningcore";
