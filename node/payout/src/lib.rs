@@ -21,7 +21,8 @@
 //! 2. Transaction bytes are read from the ledger before broadcast, so they are never sent before they
 //!    are committed. The commit is rejected if its proposer's term has ended.
 //! 3. Only an execution at or below the stable topoheight confirms a payout. Until then the same bytes
-//!    are sent again, and a further variant has the same slot.
+//!    are sent again, and a further variant has the same slot. Once bytes exist, only an operator can
+//!    return the amounts to the balances.
 //! 4. An error or a "not found" response is never treated as a definitive result.
 //!
 //! A slot is a nonce of the pool's account, or a wallet output.
@@ -42,7 +43,7 @@
 //! | `driver::lanes` | Drives several open payouts in turn |
 //! | `driver::eviction` | Makes daemons validate a transaction again when blocks keep leaving it out |
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
-//! | `settler::distribution` | Distributes a block with many miners in several steps |
+//! | `settler::distribution` | Distributes a block with more than 1,024 miners in several steps |
 //! | `chain` | The rules for trusting daemons and choosing wallets |
 //! | `reconciliation` | Accounts for every wallet transaction that is on the chain but not in a restored ledger, from the start of the pool's history (`wallet_start`) |
 //! | `reconciliation::payees` | Classifies each payee as certain, guessed or unknown |
