@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
-/// Who may depend on whom (ARCHITECTURE, code map). The node and the tests may use everything.
+/// Who may depend on whom (ARCHITECTURE, components). The node and the tests may use everything.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
