@@ -231,5 +231,6 @@ fn help_lists_every_embedded_page_and_no_command_hides_one() -> Result<()> {
     }
     let source = std::fs::read_to_string(root().join("docs/mining/connect.md"))?;
     ensure!(tell(&["help", "mining"])? == source);
+    ensure!(tell(&["help", "groups"])? == tell(&["help", "miner-account"])?);
     Ok(())
 }

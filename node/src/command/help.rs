@@ -13,7 +13,7 @@ use super::Cli;
 use crate::embedded::{self, ManualPage};
 
 /// Former names of pages, with their current ones.
-const PAGE_ALIASES: [(&str, &str); 1] = [("notices", "notifications")];
+const PAGE_ALIASES: [(&str, &str); 2] = [("groups", "miner-account"), ("notices", "notifications")];
 
 /// Show the help for a command, or a page of the manual
 ///
@@ -211,20 +211,13 @@ mod tests {
     #[test]
     fn every_command_line_of_the_pages_is_one_that_the_program_takes() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let directories = [
-            "",
-            "docs",
-            "docs/features",
-            "docs/internals",
-            "docs/mining",
-            "docs/operations",
-            "docs/reference",
-            "docs/setup",
-            "ops/runbooks/recovery",
-        ];
+        let docs = std::fs::read_dir(root.join("docs")).unwrap();
+        let mut directories: Vec<_> = docs.map(|entry| entry.unwrap().path()).collect();
+        directories.retain(|path| path.is_dir());
+        directories.extend(["", "docs", "ops/runbooks/recovery"].map(|name| root.join(name)));
         let mut tried = 0;
         for directory in directories {
-            for entry in std::fs::read_dir(root.join(directory)).unwrap() {
+            for entry in std::fs::read_dir(directory).unwrap() {
                 let path = entry.unwrap().path();
                 if path.extension().is_none_or(|extension| extension != "md") {
                     continue;
