@@ -4,7 +4,7 @@
 //!
 //! One cluster lives through round after round; the node that died is started again in each. A
 //! round is judged by the simulated chain, which executes by its own rules. The same matrix over a
-//! ledger in memory is `node/payout/src/tests/matrix.rs`.
+//! ledger in memory is `node/xelis/payout/src/tests/matrix.rs`.
 //!
 //! Nothing of it needs a person, except that somebody else spends from the pool's wallet.
 //!
