@@ -1,5 +1,8 @@
 //! The documents: every link and path resolves, and the metrics reference is up to date.
 
+mod figures;
+mod index;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -25,6 +28,11 @@ const FOLDERS: [&str; 8] = [
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// A file of the repository.
+fn read(file: &str) -> Result<String> {
+    std::fs::read_to_string(root().join(file)).with_context(|| format!("cannot read {file}"))
 }
 
 /// Every page of the tree but those of libraries.
@@ -229,7 +237,7 @@ fn help_lists_every_embedded_page_and_no_command_hides_one() -> Result<()> {
         let shown = tell(&["help", topic])?;
         ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
     }
-    let source = std::fs::read_to_string(root().join("docs/mining/connect.md"))?;
+    let source = read("docs/mining/connect.md")?;
     ensure!(tell(&["help", "mining"])? == source);
     ensure!(tell(&["help", "groups"])? == tell(&["help", "miner-account"])?);
     Ok(())
