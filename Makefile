@@ -58,7 +58,7 @@ earlier-releases: setup ## build the binaries of earlier releases, for the upgra
 	@ops/setup/previous-release.sh
 
 check: lint ## run the lints and the fast tests
-	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test notify --test schema --test secrets
+	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test gateway --test notify --test schema --test secrets
 
 stages := setup dashboard test-tools lint test-programs test-dashboard
 
