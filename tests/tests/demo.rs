@@ -141,7 +141,7 @@ async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
     let contacts = miner.get("/contacts").await?.expect(200)?;
     assert_eq!(contacts["items"][0]["state"], "on");
     let pool = get(miner, "/api/v1/pool").await?;
-    assert_eq!(pool["accounts"]["deposits_atomic"], "500000000");
+    assert_eq!(pool["accounts"]["deposits_atomic"], "25000000");
     let series = get(miner, "/api/v1/pool/series?step=ten_minutes").await?;
     let intervals = series["items"].as_array().context("no intervals")?;
     assert!(intervals.len() >= 143, "the last day has gaps: {series}");

@@ -29,7 +29,7 @@ const AUTHOR: &str = "demo";
 const REASON: &str = "sample data";
 const ANNOUNCEMENT: &str = "This is a demo on a simulated network. Its first week of history and its price are sample data.";
 
-const BONUS_DEPOSIT_ATOMIC: u64 = 500_000_000;
+const BONUS_DEPOSIT_ATOMIC: u64 = 25_000_000;
 /// A block pays about 0.44 XEL.
 const DEPOSIT_BLOCKS: u64 = 15;
 /// Other miners' blocks after each of the pool's. A real week has 120,000, which would take minutes.
