@@ -24,7 +24,7 @@ check_node() {
     fail "unsupported Node.js version $(version_of_node): expected $node_wanted or newer; Debian 13 includes it, for older systems see https://nodejs.org/en/download"
 }
 
-# Screenshots need letters; the typeface is the one the styles ask for first.
+# Screenshots need at least one font.
 check_browser() {
   local missing=()
   [ -n "${RAFTPOOL_CHROMIUM:-}" ] || command -v chromium-headless-shell >/dev/null ||
