@@ -8,15 +8,14 @@ import type { WorkerDetail } from "@/api/types";
 import { miner, worker as words } from "@/lib/messages";
 import { workerStates } from "@/lib/messages/workers";
 import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
-import { RANGE_SERIES, type Range } from "@/lib/range";
 import { formatMoment } from "@/lib/time";
 import { refusedOf } from "@/lib/worker";
 import { Banner } from "@/ui/banner";
-import { RangeButtons } from "@/ui/chart/range";
+import { useRange } from "@/ui/chart/range";
 import { PageTitle } from "@/ui/page-title";
-import { Empty, Loaded, Panel } from "@/ui/panel";
+import { Empty, Loaded } from "@/ui/panel";
 import { AverageRate } from "@/ui/pool/average-rate";
-import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-chart";
+import { RatePanel } from "@/ui/pool/rate-chart";
 import { WorkerState } from "@/ui/pool/worker-state";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
@@ -60,31 +59,13 @@ export default function WorkerPage() {
 }
 
 function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
-  const { range = "day" } = route.useSearch();
-  const navigate = route.useNavigate();
-  const { step, length_ms } = RANGE_SERIES[range];
+  const { step, length_ms } = useRange();
   const series = useQuery(minerSeriesQuery(address, worker.name, step, length_ms));
-  const setRange = (next: Range) =>
-    navigate({ search: next === "day" ? {} : { range: next }, replace: true, resetScroll: false });
   return (
     <>
       <Problem worker={worker} />
       <Numbers worker={worker} />
-      <Panel title={words.chart} actions={<RangeButtons value={range} onChange={setRange} />}>
-        <RateChartSpace>
-          <Loaded query={series} skeleton={<RateChartSkeleton />}>
-            {(data) => (
-              <RateChart
-                items={data.items}
-                step_ms={data.step_ms}
-                first_share_ms={data.first_share_ms}
-                markers={[]}
-                withShares
-              />
-            )}
-          </Loaded>
-        </RateChartSpace>
-      </Panel>
+      <RatePanel title={words.chart} query={series} />
       <RefusedPanel worker={worker} />
     </>
   );

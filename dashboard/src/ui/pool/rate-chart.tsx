@@ -1,11 +1,42 @@
-import type { ReactNode } from "react";
 import { poolNow } from "@/lib/clock";
 import { charts } from "@/lib/messages";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { type RatePoints, rates, type Span } from "@/lib/series";
 import { formatDuration } from "@/lib/time";
+import { RangeButtons } from "../chart/range";
 import { CHART_SPACE, ChartSkeleton, TimeSeries } from "../chart/time-series";
 import type { Marker } from "../chart/types";
+import { Loaded, type Loading, Panel } from "../panel";
+
+type Series = {
+  items: readonly Span[];
+  step_ms: number;
+  /** When mining began, if that was during the first span. */
+  first_share_ms?: number | null;
+};
+
+/** A hashrate chart with its range buttons. It keeps its height while it loads and if it fails. */
+export function RatePanel({
+  title,
+  note,
+  query,
+  markers = [],
+}: {
+  title: string;
+  note?: string;
+  query: Loading<Series>;
+  markers?: readonly Marker[];
+}) {
+  return (
+    <Panel title={title} note={note} actions={<RangeButtons />}>
+      <div style={{ minHeight: `calc(${CHART_SPACE}px + 3rem)` }}>
+        <Loaded query={query} skeleton={<ChartSkeleton />}>
+          {(series) => <RateChart {...series} markers={markers} />}
+        </Loaded>
+      </div>
+    </Panel>
+  );
+}
 
 /** Hashrate over time from spans of work, with what happened meanwhile. */
 export function RateChart({
@@ -13,15 +44,7 @@ export function RateChart({
   step_ms,
   first_share_ms = null,
   markers,
-  withShares = false,
-}: {
-  items: readonly Span[];
-  step_ms: number;
-  /** When mining began, if that was during the first span. */
-  first_share_ms?: number | null;
-  markers: readonly Marker[];
-  withShares?: boolean;
-}) {
+}: Series & { markers: readonly Marker[] }) {
   const points = rates(items, step_ms, poolNow(), first_share_ms);
   const [from = 0] = points.times;
   const lines = [
@@ -42,7 +65,7 @@ export function RateChart({
         starts: points.starts,
         step_ms,
         lines,
-        ...(withShares ? { counts } : {}),
+        counts,
         markers: markers.filter((marker) => marker.at_ms >= from - step_ms),
       }}
       summary={summaryOf(points)}
@@ -63,20 +86,5 @@ function summaryOf({ rates: values, times, starts }: RatePoints): string {
     formatHashrate(Math.max(...values)),
     mean,
     span,
-  );
-}
-
-/** Keeps the space of a chart, with the line below it, also while it loads and when it fails. */
-export function RateChartSpace({ children }: { children: ReactNode }) {
-  return <div style={{ minHeight: `calc(${CHART_SPACE}px + 3rem)` }}>{children}</div>;
-}
-
-/** The space a chart will take, with the line below it. */
-export function RateChartSkeleton() {
-  return (
-    <>
-      <ChartSkeleton />
-      <div className="mt-2 min-h-10" />
-    </>
   );
 }

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { useNavigate, useSearch } from "@tanstack/react-router";
+import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { useAction } from "@/api/action";
 import {
@@ -16,15 +16,14 @@ import { shortAddress } from "@/lib/address";
 import { worker } from "@/lib/messages";
 import { groups as words } from "@/lib/messages/groups";
 import { formatCount, formatPercent, hashrate } from "@/lib/number";
-import { RANGE_SERIES, type Range } from "@/lib/range";
 import { refusedOf } from "@/lib/worker";
 import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
-import { RangeButtons } from "@/ui/chart/range";
+import { useRange } from "@/ui/chart/range";
 import { Dialog } from "@/ui/dialog";
 import { Form } from "@/ui/form";
-import { Loaded, Panel } from "@/ui/panel";
-import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-chart";
+import { Panel } from "@/ui/panel";
+import { RatePanel } from "@/ui/pool/rate-chart";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
 import { EarningsPanel } from "./earnings-panel";
@@ -121,41 +120,18 @@ function Changes({ group }: { group: Group }) {
 }
 
 function Chart({ group, within }: { group: Group; within: Within }) {
-  const { range = "day" } = useSearch({ strict: false });
-  const navigate = useNavigate();
-  const { step, length_ms } = RANGE_SERIES[range];
+  const { step, length_ms } = useRange();
   const { workers, cleared } = group.figures;
   const isLarge = workers.active + workers.offline + cleared > FINE_CHART_WORKERS_MAX;
   const series = useQuery(
     groupSeriesQuery(group.id, within, isLarge ? COARSER[step] : step, length_ms),
   );
-  const setRange = (next: Range) =>
-    navigate({
-      to: ".",
-      search: { group: group.id, range: next },
-      replace: true,
-      resetScroll: false,
-    });
   return (
-    <Panel
+    <RatePanel
       title={words.chart.title}
       note={series.data?.next_before_ms ? words.chart.shortened : words.chart.note}
-      actions={<RangeButtons value={range} onChange={setRange} />}
-    >
-      <RateChartSpace>
-        <Loaded query={series} skeleton={<RateChartSkeleton />}>
-          {(data) => (
-            <RateChart
-              items={data.items}
-              step_ms={data.step_ms}
-              first_share_ms={data.first_share_ms}
-              markers={[]}
-              withShares
-            />
-          )}
-        </Loaded>
-      </RateChartSpace>
-    </Panel>
+      query={series}
+    />
   );
 }
 
