@@ -30,11 +30,6 @@ export const latenessQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/lateness`, { signal })),
 });
 
-export const feesQuery = queryOptions({
-  queryKey: ["network", "fees"],
-  queryFn: ({ signal }) => dataOf(client.GET(`${V1}/network/fees`, { signal })),
-});
-
 const NEW_SERIES_REFRESH_MS = 10_000;
 
 /** The chart of a new pool or miner changes with every share. */

@@ -1,7 +1,6 @@
 // Names for what the API's answers consist of. They follow from the questions, so none of them can
 // differ from the OpenAPI document.
 
-import type { InfiniteData } from "@tanstack/react-query";
 import type {
   blocksQuery,
   connectQuery,
@@ -12,7 +11,6 @@ import type {
   nodesQuery,
   payoutsQuery,
   poolQuery,
-  poolSeriesQuery,
   rewardsQuery,
   statementQuery,
   workerQuery,
@@ -28,7 +26,6 @@ export type Pool = AnswerOf<typeof poolQuery>;
 export type PoolSettings = NonNullable<Pool["settings"]>;
 export type Nodes = AnswerOf<typeof nodesQuery>;
 export type PoolNode = Nodes["items"][number];
-export type Series = AnswerOf<ReturnType<typeof poolSeriesQuery>>;
 export type Blocks = AnswerOf<ReturnType<typeof blocksQuery>>;
 export type Block = Blocks["items"][number];
 export type Payouts = AnswerOf<typeof payoutsQuery>;
@@ -45,4 +42,3 @@ export type MinerPayout = AnswerOf<ReturnType<typeof minerPayoutsQuery>>["items"
 
 export type Incident = AnswerOf<typeof incidentsQuery>["items"][number];
 export type Connect = AnswerOf<typeof connectQuery>;
-export type PagesOf<T> = InfiniteData<T, unknown>;

@@ -29,7 +29,6 @@ export type Adapter = {
 
 export type CoinWords = {
   problems: Record<string, string>;
-  maturing: string;
   paidTwice: string;
   paidTwiceOnOneNode: string;
   /** Follows the explanation of the minimum payout. */

@@ -1,17 +1,5 @@
-import { cx } from "./cx";
-
 /** How far something has come, of a known whole. */
-export function Progress({
-  value,
-  max,
-  label,
-  tone = "accent",
-}: {
-  value: number;
-  max: number;
-  label: string;
-  tone?: "accent" | "muted";
-}) {
+export function Progress({ value, max, label }: { value: number; max: number; label: string }) {
   const part = max > 0 ? Math.min(1, Math.max(0, value / max)) : 0;
   return (
     <div
@@ -23,10 +11,7 @@ export function Progress({
       className="h-1.5 w-full overflow-hidden rounded-full bg-line"
     >
       <div
-        className={cx(
-          "h-full rounded-full transition-[width] duration-700",
-          tone === "accent" ? "bg-accent" : "bg-muted",
-        )}
+        className="h-full rounded-full bg-accent transition-[width] duration-700"
         style={{ width: `${part * 100}%` }}
       />
     </div>

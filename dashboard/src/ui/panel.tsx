@@ -13,7 +13,6 @@ export function Panel({
   children,
   className,
   flush = false,
-  level = 2,
 }: {
   title?: ReactNode;
   actions?: ReactNode;
@@ -22,10 +21,8 @@ export function Panel({
   className?: string;
   /** Whether the content goes to the edge, as tables do. */
   flush?: boolean;
-  level?: 2 | 3;
 }) {
   const id = useId();
-  const Heading = level === 2 ? "h2" : "h3";
   return (
     <section
       aria-labelledby={title ? id : undefined}
@@ -34,9 +31,9 @@ export function Panel({
       {title && (
         <header className="flex flex-wrap items-center justify-between gap-x-4 gap-y-2 px-5 pt-4 pb-3 max-sm:px-4">
           <div className="min-w-0">
-            <Heading id={id} className="text-[1.02rem] font-semibold">
+            <h2 id={id} className="text-[1.02rem] font-semibold">
               {title}
-            </Heading>
+            </h2>
             {note && <p className="mt-0.5 text-sm text-muted">{note}</p>}
           </div>
           {actions && <div className="flex flex-wrap items-center gap-2">{actions}</div>}

@@ -56,15 +56,12 @@ export function Stat({
 const ROW_MAX = 6;
 
 /** Numbers side by side, parted by hairlines like a page of a ledger. */
-export function StatSheet({ stats, className }: { stats: StatValue[]; className?: string }) {
+export function StatSheet({ stats }: { stats: StatValue[] }) {
   const columns = stats.length <= ROW_MAX ? stats.length : 4;
   return (
     <dl
       style={{ "--columns": columns } as CSSProperties}
-      className={cx(
-        "panel grid grid-cols-2 gap-px overflow-hidden bg-line md:grid-cols-[repeat(var(--columns),minmax(0,1fr))]",
-        className,
-      )}
+      className="panel grid grid-cols-2 gap-px overflow-hidden bg-line md:grid-cols-[repeat(var(--columns),minmax(0,1fr))]"
     >
       {stats.map((stat) => (
         <Stat

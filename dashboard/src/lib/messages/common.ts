@@ -24,9 +24,6 @@ export const common = {
   retry: "Try again",
   more: "More",
   loadMore: "Show older",
-  end: "No more results.",
-  all: "All",
-  none: "None",
   unknown: "Unknown",
   whatIs: (name: string) => (name ? `What does “${name}” mean?` : "What does this mean?"),
   dataFrom: (clock: string) => `Could not refresh. Showing data from ${clock}.`,
@@ -120,7 +117,6 @@ export const addresses = {
   clear: "Clear history",
   empty: "Enter an address.",
   copy: "Copy address",
-  anonymous: "anonymous",
 } as const;
 
 export const coins = {
@@ -133,12 +129,6 @@ export const coins = {
 export const qr = {
   show: "Show QR code",
   title: "Open this page on your phone",
-} as const;
-
-export const units = {
-  get perDay() {
-    return `${coin.symbol} per day`;
-  },
 } as const;
 
 export const footer = {

@@ -19,20 +19,12 @@ export const reference = {
       ];
     },
   },
-  events: {
-    title: "Live events",
-    intro:
-      "Server-sent events are available at /api/v1/events. An event’s ID is its log index, so you can resume the stream on any node with Last-Event-ID.",
-  },
   parameters: "Parameters",
-  parameter: "Name",
-  meaning: "Description",
   required: "required",
   answers: "Responses",
   body: "Request body",
   fields: "Response fields",
   curl: "Copy command",
-  try: "Show live response",
   search: "Filter by path or keyword",
   nothing: "No matching endpoints.",
   groups: /* @__PURE__ */ byCode({

@@ -70,5 +70,4 @@ export const rules = {
   keptWithAccounts:
     "The pool stores your address, worker names, share counts and data that is already public on the blockchain. Your browser stores the last five addresses you viewed until you clear them. If you create an account, the site sets a cookie while you are logged in, and the pool also stores your username, addresses, groups, notifications and the browser types of your sessions. Your password hash, notification channels and the IP address of each session are stored encrypted. You can export or delete your account. It remains in backups until they expire.",
   kept: "The pool stores your address, worker names, share counts and data that is already public on the blockchain. It uses no accounts, email addresses or cookies. Your browser stores the last five addresses you viewed until you clear them.",
-  contact: "Contact",
 } as const;

@@ -49,7 +49,7 @@ const textOf = (message: Message | undefined, values: number[]) =>
 
 test("every language and every file of the miners' site is compared", () => {
   expect(["en", ...Object.keys(TRANSLATIONS)]).toEqual(Object.keys(languages));
-  expect([...originals.keys()]).toContain("xelis/common.ts.words.maturing");
+  expect([...originals.keys()]).toContain("xelis/common.ts.words.paidTwice");
   const files = import.meta.glob<object>(["./*.ts", "!./panel*", "!./*.test.ts"], { eager: true });
   const exported = new Set(Object.values(files).flatMap((file) => Object.keys(file)));
   expect(exported).toEqual(new Set(Object.keys(english)));

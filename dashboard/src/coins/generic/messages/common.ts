@@ -4,8 +4,6 @@ export const words = {
   problems: {
     shape: "This address is too long or contains invalid characters.",
   },
-  maturing:
-    "Recent blocks can still be replaced. Once a block is stable, its actual reward is credited.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

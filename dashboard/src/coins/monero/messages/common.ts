@@ -4,8 +4,6 @@ export const words = {
   problems: {
     shape: "A Monero address has 95 characters (106 if integrated), without 0, O, I or l.",
   },
-  maturing:
-    "Recent blocks can still be replaced. After 60 blocks a reward unlocks and is credited.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent, and it spends outputs that can be spent only once. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

@@ -11,8 +11,6 @@ export const words = {
     wrong_length: "This address has the wrong length.",
     empty_key: "This address has an empty key, so funds sent to it could never be spent.",
   },
-  maturing:
-    "Recent blocks can still be reordered. After 24 heights a block is stable, and its actual reward is credited.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent, and it uses a nonce that the blockchain executes only once. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

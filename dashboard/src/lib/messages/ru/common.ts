@@ -24,9 +24,6 @@ export const common = {
   retry: "Повторить",
   more: "Ещё",
   loadMore: "Показать ещё",
-  end: "Больше записей нет.",
-  all: "Все",
-  none: "Нет",
   unknown: "Неизвестно",
   whatIs: (name) => (name ? `Что означает «${name}»?` : "Что это означает?"),
   dataFrom: (clock) => `Не удалось обновить. Показаны данные на ${clock}.`,
@@ -118,7 +115,6 @@ export const addresses = {
   clear: "Очистить историю",
   empty: "Введите адрес.",
   copy: "Копировать адрес",
-  anonymous: "аноним",
 } satisfies Translation<typeof english.addresses>;
 
 export const coins = {
@@ -132,12 +128,6 @@ export const qr = {
   show: "QR-код",
   title: "Откройте страницу на телефоне",
 } satisfies Translation<typeof english.qr>;
-
-export const units = {
-  get perDay() {
-    return `${coin.symbol} в день`;
-  },
-} satisfies Translation<typeof english.units>;
 
 export const footer = {
   promise: "Принятые шары не теряются. Выплаты не отправляются дважды.",

@@ -23,9 +23,6 @@ export const common = {
   retry: "重试",
   more: "更多",
   loadMore: "显示更早记录",
-  end: "没有更多记录了。",
-  all: "全部",
-  none: "无",
   unknown: "未知",
   whatIs: (name) => (name ? `“${name}”是什么意思？` : "这是什么意思？"),
   dataFrom: (clock) => `刷新失败，当前显示 ${clock} 的数据。`,
@@ -114,7 +111,6 @@ export const addresses = {
   clear: "清除记录",
   empty: "请输入地址。",
   copy: "复制地址",
-  anonymous: "匿名",
 } satisfies Translation<typeof english.addresses>;
 
 export const coins = {
@@ -128,12 +124,6 @@ export const qr = {
   show: "显示二维码",
   title: "在手机上打开本页",
 } satisfies Translation<typeof english.qr>;
-
-export const units = {
-  get perDay() {
-    return `${coin.symbol}/天`;
-  },
-} satisfies Translation<typeof english.units>;
 
 export const footer = {
   promise: "已接受的份额绝不丢失，支付绝不重复。",

@@ -19,20 +19,12 @@ export const reference = {
       ];
     },
   },
-  events: {
-    title: "实时事件",
-    intro:
-      "服务器发送事件（SSE）位于 /api/v1/events。事件 ID 即其日志索引，因此可通过 Last-Event-ID 在任意节点上续接事件流。",
-  },
   parameters: "参数",
-  parameter: "名称",
-  meaning: "说明",
   required: "必填",
   answers: "响应",
   body: "请求体",
   fields: "响应字段",
   curl: "复制命令",
-  try: "查看实时响应",
   search: "按路径或关键词筛选",
   nothing: "没有匹配的接口。",
   groups: {

@@ -5,7 +5,6 @@ export const words = {
   problems: {
     shape: "此地址过长或包含无效字符。",
   },
-  maturing: "新区块仍可能被替换。区块稳定后，实际奖励随即入账。",
   paidTwice:
     "不会。已签名的交易先保存到多数节点再发出。故障切换后，新的主节点会继续处理同一笔交易。",
   paidTwiceOnOneNode: "不会。已签名的交易先保存再发出，在区块链上只会执行一次。",
