@@ -29,12 +29,15 @@ test("what its owner calls a worker stands beside its name, where there is such 
   expect(third?.textContent).toMatch(/^rig3Online/);
 });
 
-test("a difficulty that the pool does not adjust is not shown as a dash", async () => {
-  const items = [worker("rig1", { difficulty: null })];
+test("a difficulty that the pool does not adjust is a dash only for an offline worker", async () => {
+  const items = [
+    worker("rig1", { difficulty: null }),
+    worker("rig2", { difficulty: null, state: "offline" }),
+  ];
   serve({ "/api/v1/miners/": { items, next_after: null } });
-  const { container } = renderPage(<WorkersTab address={ADDRESS} />);
+  renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("rig1");
-  expect(container.querySelector("[data-label=Difficulty]")?.textContent).toBe("Fixed or initial");
+  expect(column("Difficulty")).toEqual(["Fixed or initial", "–"]);
 });
 
 test("a new rig has no daily average yet, and a slow one says how long it has had no share", async () => {

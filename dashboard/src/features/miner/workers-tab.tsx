@@ -12,8 +12,10 @@ const words = miner.workers;
 const DETAILS = [
   {
     name: words.columns.difficulty,
-    cell: ({ difficulty }: Worker) =>
-      difficulty === null ? words.notAdjusted : formatScaled(difficulty),
+    cell: ({ difficulty, state }: Worker) => {
+      if (state === "offline") return "–";
+      return difficulty === null ? words.notAdjusted : formatScaled(difficulty);
+    },
   },
   { name: words.columns.shares, cell: ({ shares }: Worker) => formatCount(shares) },
 ];
