@@ -25,3 +25,13 @@ export function formatFiat(value: number, currency: string, significant = 2): st
 export function formatPrice(price: Price): string {
   return formatFiat(toFiat(1, price), price.currency, 4);
 }
+
+/** The price of one coin with all its digits, for an operator who checks it. */
+export function formatExactPrice(price: Price): string {
+  const options = {
+    style: "currency",
+    currency: price.currency,
+    maximumFractionDigits: 9,
+  } as const;
+  return new Intl.NumberFormat(LOCALE, options).format(toFiat(1, price));
+}

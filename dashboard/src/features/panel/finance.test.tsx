@@ -87,7 +87,7 @@ test("a manual price is sent exactly, and an ambiguous one not at all", async ()
 
 test("an owner who may not change the price is referred to the command line", async () => {
   renderPanel(<Price />, {}, { operator: { may_post: [] } });
-  await screen.findByText("100 USD");
+  await screen.findByText(/\$100\.00$/);
   screen.getByText(/raftpool price/);
   expect(screen.queryByRole("button")).toBeNull();
 });

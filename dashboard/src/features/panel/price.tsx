@@ -2,8 +2,8 @@
 
 import type { ReactNode } from "react";
 import { type Read, type Schemas, useRead } from "@/api/panel";
+import { formatExactPrice } from "@/lib/fiat";
 import { price as words } from "@/lib/messages/panel-finance";
-import { formatSalePrice } from "@/lib/sale";
 import { SPAN } from "@/lib/time";
 import { State } from "@/ui/badge";
 import { TextField } from "@/ui/field";
@@ -15,9 +15,6 @@ import { Fact } from "./parts";
 import { durationOf, fiatOf } from "./units";
 
 const NANO_DIGITS = 9;
-
-const textOf = ({ price_nano, currency }: Schemas["Price"]) =>
-  formatSalePrice(price_nano, currency);
 
 export function Price() {
   const query = useRead("/price");
@@ -48,7 +45,7 @@ export function Price() {
                 <Origin name={words.origins.held} price={held} current={null}>
                   <ChangeButton
                     path="/price"
-                    {...words.accept(textOf(held))}
+                    {...words.accept(formatExactPrice(held))}
                     body={() => ({ change: { accept: held } })}
                   />
                 </Origin>
@@ -78,7 +75,7 @@ function Origin({
     <Fact name={name}>
       <span className="flex flex-wrap items-center justify-end gap-x-4">
         {isInUse && <State tone="good">{words.inUse}</State>}
-        <b className="font-semibold">{textOf(price)}</b>
+        <b className="font-semibold">{formatExactPrice(price)}</b>
         <span className="text-muted">
           {hasExpired ? words.expired : words.expires} <When at_ms={price.expires_at_ms} />
         </span>
