@@ -9,7 +9,5 @@ export function HashratePanel() {
   const { step, length_ms } = useRange();
   const series = useQuery(poolSeriesQuery(step, length_ms));
   const recent = useQuery(recentBlocksQuery);
-  return (
-    <RatePanel title={home.chart} query={series} markers={blockMarkers(recent.data?.items ?? [])} />
-  );
+  return <RatePanel title={home.chart} query={series} markers={blockMarkers(recent.data)} />;
 }

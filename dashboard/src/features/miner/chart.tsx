@@ -12,7 +12,7 @@ export function MinerChart({ address }: { address: string }) {
   const blocks = useQuery(recentBlocksQuery);
   const payouts = useInfiniteQuery(minerPayoutsQuery(address));
   const markers = [
-    ...blockMarkers(blocks.data?.items ?? []),
+    ...blockMarkers(blocks.data),
     ...payoutMarkers(payouts.data?.pages.flatMap((page) => page.items) ?? []),
   ];
   return <RatePanel title={miner.chart} query={series} markers={markers} />;

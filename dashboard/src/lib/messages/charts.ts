@@ -11,6 +11,7 @@ export const charts = {
   asChart: "Show as chart",
   time: "Time",
   block: "block",
+  latestBlocks: (count: number) => `latest ${count} blocks`,
   payout: "payout",
   hashrate: "Hashrate",
   shares: "Shares",

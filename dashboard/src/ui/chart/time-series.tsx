@@ -98,11 +98,12 @@ function ChartNote({ children }: { children: string }) {
 
 function Legend({ markers }: { markers: Marker[] | undefined }) {
   const kinds = new Set(markers?.map((marker) => marker.kind));
+  const blocks = markers?.find((marker) => marker.legend)?.legend ?? charts.block;
   return (
     <>
       {kinds.has("block") && (
         <span className="flex items-center gap-1.5 text-[0.8rem] text-muted">
-          <span aria-hidden className="size-2 rounded-full bg-muted" /> {charts.block}
+          <span aria-hidden className="size-2 rounded-full bg-muted" /> {blocks}
         </span>
       )}
       {kinds.has("payout") && (

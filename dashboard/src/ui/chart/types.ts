@@ -1,4 +1,10 @@
-export type Marker = { at_ms: number; kind: "block" | "payout"; label: string };
+export type Marker = {
+  at_ms: number;
+  kind: "block" | "payout";
+  label: string;
+  /** Replaces the legend's name for blocks while this marker is in the chart. */
+  legend?: string | undefined;
+};
 
 export type Line = {
   name: string;

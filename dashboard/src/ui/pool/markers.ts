@@ -1,14 +1,18 @@
-import type { Block, MinerPayout } from "@/api/types";
+import type { Blocks, MinerPayout } from "@/api/types";
 import { formatShortAmount } from "@/lib/amount";
 import { charts } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import type { Marker } from "../chart/types";
 
-export function blockMarkers(blocks: readonly Block[]): Marker[] {
+/** If older blocks are missing, the oldest marker says so in the legend. */
+export function blockMarkers(page: Blocks | undefined): Marker[] {
+  const blocks = page?.items ?? [];
+  const oldest = page?.next_before ? blocks.at(-1) : undefined;
   return blocks.map((block) => ({
     at_ms: block.found_at_ms,
     kind: "block",
     label: charts.blockAt(formatCount(block.height)),
+    legend: block === oldest ? charts.latestBlocks(blocks.length) : undefined,
   }));
 }
 

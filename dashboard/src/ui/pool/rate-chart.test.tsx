@@ -1,6 +1,8 @@
 import { act, render, screen } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
+import { recorded } from "@/testing/recorded";
 import type { ChartData } from "../chart/types";
+import { blockMarkers } from "./markers";
 import { RateChart } from "./rate-chart";
 
 const STEP = 600_000;
@@ -25,4 +27,25 @@ test("a new pool's chart is a line from its first share to now", async () => {
 test("without a share nothing is made up", () => {
   render(<RateChart items={[]} step_ms={STEP} markers={[]} />);
   expect(screen.getByText("No shares in this period.")).toBeTruthy();
+});
+
+test.each([
+  ["latest 2 blocks", 5, NOW, NOW],
+  ["block", null, NOW],
+  ["block", 5, NOW, 0],
+])("the legend reads %s if older blocks start at %s", (legend, next_before, ...times) => {
+  const page = recorded("/api/v1/blocks");
+  const items = times.flatMap((found_at_ms) =>
+    page.items.slice(0, 1).map((block) => ({ ...block, found_at_ms })),
+  );
+  vi.useFakeTimers({ now: NOW + 420_000, toFake: ["Date"] });
+  render(
+    <RateChart
+      items={[first]}
+      step_ms={STEP}
+      markers={blockMarkers({ ...page, items, next_before })}
+    />,
+  );
+  vi.useRealTimers();
+  expect(screen.getByText(legend)).toBeTruthy();
 });

@@ -9,6 +9,7 @@ export const charts = {
   asChart: "График",
   time: "Время",
   block: "блок",
+  latestBlocks: (count) => `последние блоки: ${count}`,
   payout: "выплата",
   hashrate: "Хешрейт",
   shares: "Шары",

@@ -9,6 +9,7 @@ export const charts = {
   asChart: "显示图表",
   time: "时间",
   block: "区块",
+  latestBlocks: (count) => `最近 ${count} 个区块`,
   payout: "支付",
   hashrate: "算力",
   shares: "份额",
