@@ -30,10 +30,10 @@ test("without a share nothing is made up", () => {
 });
 
 test.each([
-  ["latest 2 blocks", 5, NOW, NOW],
-  ["block", null, NOW],
-  ["block", 5, NOW, 0],
-])("the legend reads %s if older blocks start at %s", (legend, next_before, ...times) => {
+  ["latest 2 blocks", 5, [NOW, NOW]],
+  ["block", null, [NOW]],
+  ["block", 5, [NOW, 0]],
+])("the legend reads %s if older blocks start at %s", (legend, next_before, times) => {
   const page = recorded("/api/v1/blocks");
   const items = times.flatMap((found_at_ms) =>
     page.items.slice(0, 1).map((block) => ({ ...block, found_at_ms })),
