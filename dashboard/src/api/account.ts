@@ -10,7 +10,6 @@ import type { AnswerOf } from "./types";
 const ACCOUNT = "/api/v1/account";
 const ADDRESS = `${ACCOUNT}/addresses/{address}`;
 
-export type Account = NonNullable<AnswerOf<typeof accountQuery>>;
 export type FollowedAddress = AnswerOf<typeof addressesQuery>["items"][number];
 type Signed = { text: string; signature: string };
 /** What stands in for a forgotten password: the link of a mail, or a wallet's signature. */
