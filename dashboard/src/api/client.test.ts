@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import api from "../../openapi.json";
 import { ApiError, dataOf, fetchFromAnyNode, isMissing, problemOf } from "./client";
@@ -17,7 +17,6 @@ beforeEach(() => {
     return answer(url, init.method ?? "GET");
   });
 });
-afterEach(() => vi.unstubAllGlobals());
 
 const get = (path: string) => fetchFromAnyNode(new Request(`${location.origin}${path}`));
 const at = (index: number) =>

@@ -44,7 +44,6 @@ beforeEach(() => {
 afterEach(() => {
   stream.stop();
   vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 test("one stream carries all topics, each once", () => {

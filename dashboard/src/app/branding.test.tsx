@@ -1,5 +1,5 @@
 import { act, fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import type { Branding } from "@/api/branding";
 import { forgetAddresses, rememberAddress } from "@/lib/recent";
 import { OWNED } from "@/testing/owner";
@@ -22,7 +22,6 @@ const ACME: Branding = {
 
 afterEach(() => {
   document.head.replaceChildren();
-  vi.unstubAllGlobals();
 });
 
 function open() {

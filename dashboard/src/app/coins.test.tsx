@@ -15,7 +15,6 @@ const API = "/api/v1/coins/dozen";
 const hrefOf = (element: HTMLElement) => element.getAttribute("href");
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   // A panel that loads slowly sets the pool's clock back, and later files share that module.
   forgetPoolTime();
 });

@@ -15,7 +15,6 @@ const DOWN = { "/": () => Promise.reject(new TypeError("Failed to fetch")) };
 
 afterEach(() => {
   changeConnection({ isOutdated: false });
-  vi.unstubAllGlobals();
 });
 
 test.each([

@@ -21,7 +21,6 @@ function visit(languages: string[], path = "/") {
 afterEach(() => {
   document.head.replaceChildren();
   history.replaceState(null, "", "/");
-  vi.unstubAllGlobals();
 });
 
 test.each([

@@ -4,7 +4,7 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { act, fireEvent, render, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { learnBases, leaveBase } from "@/api/nodes";
 import SettingsTab from "@/features/miner/settings/tab";
 import { rules } from "@/lib/messages";
@@ -35,8 +35,6 @@ const ANSWERS = {
   [`GET ${API}/incentives`]: { standing: null, addresses: [], referrer: null },
   [`GET ${API}/addresses`]: { items: [{ address: OWNED, is_owned: false, miner: null }] },
 };
-
-afterEach(() => vi.unstubAllGlobals());
 
 function open(path: string, answers: Answers = {}) {
   const asked = serve({ ...ANSWERS, ...answers });

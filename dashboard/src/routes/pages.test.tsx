@@ -4,7 +4,7 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { render, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { common, miner } from "@/lib/messages";
 import { type Answers, serve } from "@/testing/render";
 import { routeTree } from ".";
@@ -26,8 +26,6 @@ const PAGES = [
   "/rules",
   "/terms",
 ];
-
-afterEach(() => vi.unstubAllGlobals());
 
 async function open(path: string, answers: Answers) {
   serve(answers);

@@ -4,7 +4,7 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, RouterProvider } from "@tanstack/react-router";
 import { fireEvent, render, screen, waitFor } from "@testing-library/react";
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { makeRouter } from "@/app/router";
 import { OWNED } from "@/testing/owner";
 import { type Answers, problem, serve } from "@/testing/render";
@@ -58,8 +58,6 @@ const MOVED = [
   ["/account/access", "/account/settings#access"],
   ["/account/data", "/account/settings#data"],
 ];
-
-afterEach(() => vi.unstubAllGlobals());
 
 function open(url: string, basepath: string, answers: Answers = {}) {
   serve({

@@ -1,8 +1,8 @@
 // What jsdom lacks and pages use, and a clean page after each test. These are set and not stubbed,
-// because tests take their own stubs away again.
+// because all stubs are removed after each test.
 
 import { cleanup, configure } from "@testing-library/react";
-import { afterEach } from "vitest";
+import { afterEach, vi } from "vitest";
 import { forgetInvitation } from "@/api/invitation";
 import { forgetNodes } from "@/api/nodes";
 import { forgetSessions } from "@/api/session";
@@ -13,6 +13,7 @@ import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
 configure({ asyncUtilTimeout: 60_000 });
 
 afterEach(() => {
+  vi.unstubAllGlobals();
   cleanup();
   localStorage.clear();
   // Files share their modules: the node that one left would be the one the next begins with.

@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { checkAddress, shortAddress } from "@/lib/address";
 import { selectCoin } from "@/lib/coin";
 import { openSite } from "@/testing/coins";
@@ -19,8 +19,6 @@ const INTEGRATED =
   "4GsSmqv2sam8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7fz3PSfL2A4nGPVXRSS";
 const SIGNATURE =
   "SigV27bRSse9LwKkJWBy4JJ8znvXLTAYjEfFH5WS2uduca7s4CqyeSmE3hPnjgadn5YY1xFXLsrPgjqQNEFyiwGSTVuni";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const type = async (label: string | RegExp, value: string) =>
   fireEvent.change(await screen.findByLabelText(label), { target: { value } });

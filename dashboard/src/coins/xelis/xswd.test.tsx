@@ -1,12 +1,10 @@
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { setup } from "./messages/setup";
 import { signInWallet } from "./xswd";
 
 const SIGNATURE = "0123456789abcdef".repeat(8);
 const REGISTERED = { id: "ab".repeat(32), result: { success: true } };
 const { problems } = setup.wallet;
-
-afterEach(() => vi.unstubAllGlobals());
 
 /** Asks a wallet whose side of the connection the test plays. */
 function ask() {

@@ -18,7 +18,6 @@ const [OWN] = PROOF.items.filter(isOwn);
 if (!OWN) throw new Error("the recorded miner has no row in the recorded block");
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   forgetAddresses();
 });
 

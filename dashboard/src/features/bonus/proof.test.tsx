@@ -1,13 +1,11 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { common } from "@/lib/messages";
 import { bonus } from "@/lib/messages/incentives";
 import { PAST } from "@/testing/incentives";
 import { OWNED } from "@/testing/owner";
 import { renderPage, serve } from "@/testing/render";
 import { Proof } from "./proof";
-
-afterEach(() => vi.unstubAllGlobals());
 
 function show(...pages: object[]) {
   serve({

@@ -1,12 +1,10 @@
 import { screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import type { Pool, PoolSettings } from "@/api/types";
 import { home } from "@/lib/messages";
 import { DOZEN, openSite } from "@/testing/coins";
 import { recorded } from "@/testing/recorded";
 import type { Answers } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const POOL = recorded("/api/v1/pool");
 const PRICE = { currency: "USD", price_nano: "50000000", expires_at_ms: 9e15, set_at_ms: 0 };

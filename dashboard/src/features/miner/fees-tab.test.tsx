@@ -1,5 +1,5 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { poolNow } from "@/lib/clock";
 import { bonus, credits, tiers } from "@/lib/messages/incentives";
 import { SPAN } from "@/lib/time";
@@ -7,8 +7,6 @@ import { ANNOUNCED, CREDIT, FEE, OFF, ON, pageOf } from "@/testing/incentives";
 import { OF_OWNED, OWNED } from "@/testing/owner";
 import { type Answers, renderPage, serve } from "@/testing/render";
 import FeesTab from "./fees-tab";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const tier = (hashrate_min: number, days_min: number, rebate_bps: number) => ({
   hashrate_min,

@@ -1,7 +1,7 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { fireEvent, render, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { noteInvitation } from "@/api/invitation";
 import { poolNow } from "@/lib/clock";
 import { SPAN } from "@/lib/time";
@@ -12,8 +12,6 @@ import { type Answers, serve } from "@/testing/render";
 
 // jsdom has no canvas.
 vi.mock("@/ui/chart/plot", () => ({ default: () => null }));
-
-afterEach(() => vi.unstubAllGlobals());
 
 const PATH = `/api/v1/miners/${RECORDED.address}`;
 const MINER = recorded("/api/v1/miners/{address}");

@@ -1,11 +1,9 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { RECORDED, recorded } from "@/testing/recorded";
 import { type Answers, renderPage, serve } from "@/testing/render";
 import { column } from "@/testing/table";
 import PayoutsTab from "./payouts-tab";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const [PAYOUT] = recorded("/api/v1/miners/{address}/payouts").items;
 const [SALE] = recorded("/api/v1/miners/{address}/sales").items;

@@ -1,5 +1,5 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { StatementLine } from "@/api/types";
 import { RECORDED, recorded } from "@/testing/recorded";
 import { renderPage, serve } from "@/testing/render";
@@ -10,8 +10,6 @@ vi.mock("@/lib/clock", () => ({
   poolNow: () => Date.UTC(2031, 0, 1),
   setPoolTime: () => {},
 }));
-
-afterEach(() => vi.unstubAllGlobals());
 
 const { address } = RECORDED;
 const STATEMENT = recorded("/api/v1/miners/{address}/statement");

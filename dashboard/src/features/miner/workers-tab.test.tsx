@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { column } from "@/testing/table";
 import { WorkersTab } from "./workers-tab";
@@ -15,8 +15,6 @@ const worker = (name: string, more: object) => ({
   last_share_at_ms: null,
   ...more,
 });
-
-afterEach(() => vi.unstubAllGlobals());
 
 test("what its owner calls a worker stands beside its name, where there is such a name", async () => {
   const items = [worker("rig1", { label: "Cellar, left" }), worker("rig2", { label: null })];

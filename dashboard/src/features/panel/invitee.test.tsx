@@ -1,10 +1,8 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { invitee as words } from "@/lib/messages/panel-invitations";
 import { problem, renderPage, serve } from "@/testing/render";
 import { Invitee } from "./invitee";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const PATH = "/admin/v1/invitation";
 const invitation = { name: "carl", role: "cashier", invited_by: "ann", expires_at_ms: 1 };

@@ -1,10 +1,8 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { rules } from "@/lib/messages";
 import { openSite } from "@/testing/coins";
 import { recorded } from "@/testing/recorded";
-
-afterEach(() => vi.unstubAllGlobals());
 
 test.each([
   [["pplns", "solo"], ["scheme=solo"], true],

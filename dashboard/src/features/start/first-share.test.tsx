@@ -1,5 +1,5 @@
 import { act, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { type MinerNews, minerNews } from "@/api/live";
 import { renderPage, serve } from "@/testing/render";
 import { FirstShare } from "./first-share";
@@ -20,7 +20,6 @@ const settle = () =>
 
 afterEach(() => {
   minerNews.set(new Map());
-  vi.unstubAllGlobals();
 });
 
 test("it waits, and turns green with the first share of that address", async () => {

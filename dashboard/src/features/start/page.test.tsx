@@ -1,9 +1,7 @@
 import { fireEvent, screen, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { start } from "@/lib/messages";
 import { openSite } from "@/testing/coins";
-
-afterEach(() => vi.unstubAllGlobals());
 
 test("the command suits the hardware and fails over, and unserved miners are not offered", async () => {
   const nodes = ["a", "b"].map((host, id) => ({

@@ -1,5 +1,5 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { noteInvitation } from "@/api/invitation";
 import { start } from "@/lib/messages";
 import { CODE, ON } from "@/testing/incentives";
@@ -12,8 +12,6 @@ vi.mock("@tanstack/react-router", async (original) => ({
 }));
 vi.mock("@/api/links", () => ({ useLinks: () => ({ prefix: "xel" }) }));
 vi.mock("./endpoints-panel", () => ({ EndpointsPanel: () => null }));
-
-afterEach(() => vi.unstubAllGlobals());
 
 test.each([
   ["a valid code is announced and in the command", true, true],

@@ -18,7 +18,6 @@ const incident = (what: string, more: object) => ({
 beforeEach(() => vi.useFakeTimers({ toFake: ["Date"] }));
 afterEach(() => {
   vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 test("what happened is told in words, with why payouts were paused and which payout it was", async () => {

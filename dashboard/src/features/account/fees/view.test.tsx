@@ -1,13 +1,11 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { noteInvitation } from "@/api/invitation";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, FEE, OFF, ON, pageOf, UNBOUND } from "@/testing/incentives";
 import { OWNED } from "@/testing/owner";
 import { type Answers, type Asked, renderPage, serve } from "@/testing/render";
 import FeesView from "./view";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const API = "/api/v1/account";
 const OTHER = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";

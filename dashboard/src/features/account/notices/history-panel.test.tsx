@@ -1,11 +1,9 @@
 import { screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { loadAdapter, selectCoin } from "@/lib/coin";
 import { DOZEN, only } from "@/testing/coins";
 import { renderPage, serve } from "@/testing/render";
 import { HistoryPanel } from "./history-panel";
-
-afterEach(() => vi.unstubAllGlobals());
 
 test("each notification shows the amount in its own coin", async () => {
   selectCoin(DOZEN, await loadAdapter(DOZEN.name));

@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { type Answers, renderPage, serve } from "@/testing/render";
 import NoticesPage from "./page";
 import UnsubscribePage from "./unsubscribe-page";
@@ -13,8 +13,6 @@ const kinds = [
   { kind: "low_work", is_on: true, percent: 65, finest: "worker" },
   { kind: "payout_sent", is_on: true, percent: null, finest: "address" },
 ];
-
-afterEach(() => vi.unstubAllGlobals());
 
 /** Shows the page, and gives the bodies of the changes that it has sent. */
 function open(answers: Answers = {}) {

@@ -1,5 +1,5 @@
 import { screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { recorded } from "@/testing/recorded";
 import { type Answers, renderPage, serve } from "@/testing/render";
 import OverviewPage from "./page";
@@ -21,8 +21,6 @@ const payout = {
   awaits_approval: true,
   transfer_atomic: "900000000",
 };
-
-afterEach(() => vi.unstubAllGlobals());
 
 function open(miners: object[], answers: Answers = {}) {
   const items = miners.map((one, place) => ({ address: `xet:${place}`, miner: one }));

@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { sales as words } from "@/lib/messages/sales";
 import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
@@ -9,7 +9,6 @@ import { readOnboarding, storeOnboarding } from "./onboarding";
 import PayoutsPage from "./page";
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   storeOnboarding(null);
 });
 

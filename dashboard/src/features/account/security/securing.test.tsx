@@ -1,9 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { SecureSection } from "./securing";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const PASSWORD = "kettle marble orbit seventeen";
 

@@ -1,9 +1,7 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { TotpSection } from "./totp";
-
-afterEach(() => vi.unstubAllGlobals());
 
 test("a phone, which cannot scan its own screen, gets a link to the app", async () => {
   const uri = "otpauth://totp/pool:farm?secret=ABC";

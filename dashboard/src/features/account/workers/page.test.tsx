@@ -21,7 +21,6 @@ const worker = (address: string, name: string) => ({
 const day = (start_ms: number, earned_atomic: string) => ({ start_ms, work: "1", earned_atomic });
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   readOnlyLink.set(null);
 });
 

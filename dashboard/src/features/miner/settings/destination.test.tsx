@@ -1,10 +1,8 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Answers, problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const TITLE = "Payment destination";
 const SIGNATURE = "0123456789abcdef".repeat(8);

@@ -1,10 +1,8 @@
 import { fireEvent, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Asked, problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const section = () => sectionOf("Worker labels");
 const LABEL_OF_RIG1 = `${OF_OWNED}/workers/rig1/label`;

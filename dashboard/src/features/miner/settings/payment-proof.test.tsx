@@ -1,5 +1,5 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import monero from "@/coins/monero";
 import { adapter, DEFAULT_COIN, selectCoin } from "@/lib/coin";
 import { paymentProof as words } from "@/lib/messages/payment-proof";
@@ -10,7 +10,6 @@ const ORIGINAL = adapter;
 const [HASH, KEY] = ["ab".repeat(32), "cd".repeat(96)];
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   selectCoin(DEFAULT_COIN, ORIGINAL);
 });
 

@@ -12,7 +12,6 @@ const MINUTE_MS = 60_000;
 
 afterEach(() => {
   vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 function visit(answers: Answers = {}) {

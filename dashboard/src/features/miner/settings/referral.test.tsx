@@ -1,13 +1,11 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { noteInvitation } from "@/api/invitation";
 import { errors } from "@/lib/messages/errors";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, OFF, ON, UNBOUND } from "@/testing/incentives";
 import { OF_OWNED, showOwned } from "@/testing/owner";
 import { problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const PATH = `${OF_OWNED}/referral`;
 const kept = () => localStorage.getItem("raftpool.referral");

@@ -1,10 +1,8 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const lost = () => Promise.reject(new TypeError("connection lost"));
 

@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import type { NewToken, OwnToken } from "@/api/ownership";
 import { endSession } from "@/api/session";
 import { poolNow } from "@/lib/clock";
@@ -8,8 +8,6 @@ import { OF_OWNED, OWNED, sectionOf, settingsOf, showOwned } from "@/testing/own
 import { type Asked, problem } from "@/testing/render";
 
 const MADE = "rpt_Ab3dEf6hIj9kLm2nOp5qRs8tUv1w";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const token = (change: Partial<OwnToken> = {}): OwnToken => ({
   id: "00112233445566aa",
