@@ -78,7 +78,7 @@ function Rows({
   return (
     <div className="flex flex-col gap-3 border-b border-line pb-5">
       <div>
-        <h3 className="font-medium">{table.title}</h3>
+        <h2 className="font-medium">{table.title}</h2>
         <p className="text-sm text-muted">{table.note}</p>
       </div>
       {rows.map((row, place) => {
@@ -125,7 +125,7 @@ export function Cost({ settings }: { settings: PoolSettings }) {
     return <Problem>{query.error.message}</Problem>;
   return (
     <section className="rounded-lg border border-line p-3">
-      <h3 className="mb-1 font-medium">{words.cost}</h3>
+      <h2 className="mb-1 font-medium">{words.cost}</h2>
       <Loaded
         query={query}
         skeleton={<p className="text-sm text-muted">{words.reading(formatCount(minersRead))}</p>}
