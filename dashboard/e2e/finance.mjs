@@ -57,7 +57,7 @@ async function finance(page, world) {
   await field(dialog(page), "Price of 1 XEL").fill("0,05");
   await dialog(page).getByRole("checkbox").check();
   await confirm(page, "no feed");
-  await region(page, "Price").getByText("0.05 USD").waitFor();
+  await region(page, "Price").getByText("US$0.05").waitFor();
   await button(region(page, "Price"), "Remove").click();
   await confirm(page, "only a test");
   await page.getByText("The pool has no current price").waitFor();

@@ -60,7 +60,7 @@ async function sell(page, world, wallet) {
   await page.getByRole("cell", { name: "Owned" }).waitFor();
   await link(page.locator("main"), "Payouts").click();
   await field(page, "Receive payouts by").selectOption("paypal");
-  await page.getByText("1 XEL pays you $98.00 now").waitFor();
+  await page.getByText("1 XEL pays you US$98.00 now").waitFor();
   const terms = await Promise.all(["Price of 1 XEL", "Exchange fee", "Payment fee"].map(fact));
   assert.deepEqual(terms, ["100 USD", "2%", "0% + 0.25 USD"]);
   await field(page, "PayPal email address").fill(EMAIL);

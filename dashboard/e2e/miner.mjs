@@ -8,7 +8,7 @@ import { visit } from "./person.mjs";
 import { json, startMiner, until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-const WORKER = "cellar";
+const WORKER = "loft";
 /** Longer than the pool waits for the slowest worker. */
 const SILENCE_MS = 30 * 60_000;
 const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
