@@ -15,7 +15,6 @@ const API = "/api/v1/coins/dozen";
 const hrefOf = (element: HTMLElement) => element.getAttribute("href");
 
 afterEach(() => {
-  vi.unstubAllGlobals();
   // A panel that loads slowly sets the pool's clock back, and later files share that module.
   forgetPoolTime();
 });
@@ -84,7 +83,7 @@ test("a coin is not shown with another's units when the list cannot be read", as
 test("amounts are exact at 12 decimals", async () => {
   selectCoin(DOZEN, await loadAdapter(DOZEN.name));
   expect(formatAmount("18446744073709551615", { locale: "en" })).toBe("18,446,744.073709551615");
-  expect(formatAmount("1", { digits: 4, locale: "en" })).toBe("0.000000000001");
+  expect(formatAmount("1", { locale: "en" })).toBe("0.000000000001");
   expect(parseAmount("9007,199254740993 dzn ")).toBe(9_007_199_254_740_993n);
   expect(plainAmount(9_007_199_254_740_993n)).toBe("9007.199254740993");
   expect(parseAmount("0.0000000000001")).toBeNull();
@@ -144,6 +143,7 @@ test("the panel selects its coin after the login, before it reads anything else"
     status: "reserved",
     payees: 2,
     transfer_atomic: "1000000000001",
+    debit_atomic: "1000000000001",
     transfers: [],
     variants: [],
     approvals: [],
@@ -167,7 +167,7 @@ test("the panel selects its coin after the login, before it reads anything else"
 
   fireEvent.click(within(screen.getByRole("region", { name: "Payout 8" })).getByText("Approve"));
   const dialog = within(screen.getByLabelText("Approve payout 8"));
-  fireEvent.change(dialog.getByLabelText("Reason"), { target: { value: "checked" } });
+  fireEvent.change(dialog.getByLabelText(/^Reason/), { target: { value: "checked" } });
   fireEvent.click(dialog.getByText("Approve"));
   await dialog.findByText(/payout 8 is not open/i);
   expect(asked.filter(({ method }) => method === "POST")).toMatchObject([

@@ -1,5 +1,5 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { checkAddress, shortAddress } from "@/lib/address";
 import { selectCoin } from "@/lib/coin";
 import { openSite } from "@/testing/coins";
@@ -19,8 +19,6 @@ const INTEGRATED =
   "4GsSmqv2sam8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7fz3PSfL2A4nGPVXRSS";
 const SIGNATURE =
   "SigV27bRSse9LwKkJWBy4JJ8znvXLTAYjEfFH5WS2uduca7s4CqyeSmE3hPnjgadn5YY1xFXLsrPgjqQNEFyiwGSTVuni";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const type = async (label: string | RegExp, value: string) =>
   fireEvent.change(await screen.findByLabelText(label), { target: { value } });
@@ -61,8 +59,14 @@ test("a signature keeps its case and is found in what the wallet prints", () => 
 test("a Monero address in the search of XELIS leads to Monero's page", async () => {
   await openSite("/", [MONERO]);
   await type("Find a miner by address", STANDARD);
-  const link = await screen.findByRole("link", { name: /This is a Monero address/ });
-  expect(link.getAttribute("href")).toBe(`/coins/monero/miner/${STANDARD}`);
+  await screen.findByRole("list", { name: "Coin" });
+  const assign = vi.fn();
+  vi.stubGlobal("location", { ...location, assign });
+  fireEvent.click(screen.getByRole("button", { name: "Show miner" }));
+  await waitFor(() => expect(assign).toHaveBeenCalledWith(`/coins/monero/miner/${STANDARD}`));
+  expect(screen.getByLabelText("Find a miner by address").getAttribute("aria-invalid")).not.toBe(
+    "true",
+  );
 });
 
 test("a XELIS address on Monero's start page leads to the start page of XELIS", async () => {

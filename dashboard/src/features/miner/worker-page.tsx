@@ -5,22 +5,21 @@ import { isMissing } from "@/api/client";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
-import { poolNow } from "@/lib/clock";
 import { miner, worker as words } from "@/lib/messages";
+import { workerStates } from "@/lib/messages/workers";
 import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
-import { RANGE_SERIES, type Range } from "@/lib/range";
-import { rateOnce } from "@/lib/series";
-import { SPAN } from "@/lib/time";
+import { formatMoment } from "@/lib/time";
 import { refusedOf } from "@/lib/worker";
-import { RangeButtons } from "@/ui/chart/range";
+import { Banner } from "@/ui/banner";
+import { useRange } from "@/ui/chart/range";
 import { PageTitle } from "@/ui/page-title";
-import { Empty, Loaded, Panel } from "@/ui/panel";
-import { RateChart, RateChartSkeleton, RateChartSpace } from "@/ui/pool/rate-chart";
+import { Empty, Loaded } from "@/ui/panel";
+import { AverageRate } from "@/ui/pool/average-rate";
+import { RatePanel } from "@/ui/pool/rate-chart";
 import { WorkerState } from "@/ui/pool/worker-state";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
 import { RefusedPanel } from "./refused-panel";
-import { SessionsPanel } from "./sessions-panel";
 
 const route = getRouteApi("/miner/$address/$worker");
 
@@ -38,12 +37,10 @@ export default function WorkerPage() {
       >
         <ArrowLeft size={15} aria-hidden /> {words.back}
       </Link>
-      <PageTitle
-        title={words.title(name)}
-        aside={query.data?.label}
-        intro={query.data?.state_detail ?? "\u00a0"}
-      >
-        {query.data && <WorkerState state={query.data.state} />}
+      <PageTitle title={words.title(name)} aside={query.data?.label}>
+        {query.data && (
+          <WorkerState state={query.data.state} lastShare_ms={query.data.last_share_at_ms} />
+        )}
       </PageTitle>
       {isGone ? (
         <div className="panel">
@@ -62,49 +59,38 @@ export default function WorkerPage() {
 }
 
 function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
-  const { range = "day" } = route.useSearch();
-  const navigate = route.useNavigate();
-  const { step, length_ms } = RANGE_SERIES[range];
+  const { step, length_ms } = useRange();
   const series = useQuery(minerSeriesQuery(address, worker.name, step, length_ms));
-  const setRange = (next: Range) =>
-    navigate({ search: next === "day" ? {} : { range: next }, replace: true, resetScroll: false });
   return (
     <>
-      <Numbers address={address} worker={worker} />
-      <Panel title={words.chart} actions={<RangeButtons value={range} onChange={setRange} />}>
-        <RateChartSpace>
-          <Loaded query={series} skeleton={<RateChartSkeleton />}>
-            {(data) => (
-              <RateChart
-                items={data.items}
-                step_ms={data.step_ms}
-                first_share_ms={data.first_share_ms}
-                markers={[]}
-                withShares
-              />
-            )}
-          </Loaded>
-        </RateChartSpace>
-      </Panel>
-      <SessionsPanel worker={worker} />
+      <Problem worker={worker} />
+      <Numbers worker={worker} />
+      <RatePanel title={words.chart} query={series} />
       <RefusedPanel worker={worker} />
     </>
   );
 }
 
-function Numbers({ address, worker }: { address: string; worker: WorkerDetail }) {
+function Problem({ worker: { state, ban } }: { worker: WorkerDetail }) {
+  if (state === "ok") return null;
+  return (
+    <Banner tone={state === "low" ? "warn" : "bad"}>
+      {ban ? words.banned(formatMoment(ban.until_ms), ban.reason) : workerStates.details[state]}
+    </Banner>
+  );
+}
+
+function Numbers({ worker }: { worker: WorkerDetail }) {
   const { stats } = words;
-  const day = useQuery(minerSeriesQuery(address, worker.name, "ten_minutes", SPAN.DAY));
   // The ledger has only adjusted difficulties; a connection to this node also has a fixed one.
   const difficulty = worker.difficulty ?? worker.sessions[0]?.difficulty ?? null;
   const refused = refusedOf(worker.shares, worker.rejects);
   const rate = hashrate(worker.hashrates.ten_minutes);
-  const dayRate = rateOnce(worker.hashrates.day, day.data, SPAN.DAY, poolNow());
   return (
     <StatSheet
       stats={[
         { label: stats.rate, value: rate.value, unit: rate.unit },
-        { label: stats.day, value: dayRate?.value, unit: dayRate?.unit },
+        { label: stats.day, value: <AverageRate hashrates={worker.hashrates} period="day" /> },
         {
           label: stats.difficulty,
           hint: stats.difficultyHint,

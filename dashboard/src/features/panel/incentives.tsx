@@ -8,8 +8,9 @@ import { formatCount, formatPercent } from "@/lib/number";
 import { Button, IconButton } from "@/ui/button";
 import { Problem } from "@/ui/form";
 import { Loaded } from "@/ui/panel";
+import { Amount } from "@/ui/pool/amount";
 import { ADDRESS, type RulesDraft, restFields, rulesOf, TIER } from "./incentive-fields";
-import { Amount, Fact } from "./parts";
+import { Fact } from "./parts";
 import type { Field, PoolSettings, Typed } from "./setting-fields";
 import { Inputs } from "./setting-inputs";
 
@@ -77,7 +78,7 @@ function Rows({
   return (
     <div className="flex flex-col gap-3 border-b border-line pb-5">
       <div>
-        <h3 className="font-medium">{table.title}</h3>
+        <h2 className="font-medium">{table.title}</h2>
         <p className="text-sm text-muted">{table.note}</p>
       </div>
       {rows.map((row, place) => {
@@ -124,7 +125,7 @@ export function Cost({ settings }: { settings: PoolSettings }) {
     return <Problem>{query.error.message}</Problem>;
   return (
     <section className="rounded-lg border border-line p-3">
-      <h3 className="mb-1 font-medium">{words.cost}</h3>
+      <h2 className="mb-1 font-medium">{words.cost}</h2>
       <Loaded
         query={query}
         skeleton={<p className="text-sm text-muted">{words.reading(formatCount(minersRead))}</p>}

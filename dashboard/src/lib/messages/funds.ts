@@ -1,8 +1,9 @@
 // Apart from the miner page's messages, which accounts do not need.
 
 export const funds = {
-  balance: "Balance",
-  immature: "Immature",
-  paid: "Paid",
-  inFlight: (amount: string) => `${amount} pending`,
+  unpaid: "Unpaid",
+  confirming: "Confirming",
+  ready: "Ready",
+  sending: "Sending",
+  paid: "Total paid",
 } as const;

@@ -1,4 +1,10 @@
-export type Marker = { at_ms: number; kind: "block" | "payout"; label: string };
+export type Marker = {
+  at_ms: number;
+  kind: "block" | "payout";
+  label: string;
+  /** Replaces the legend's name for blocks while this marker is in the chart. */
+  legend?: string | undefined;
+};
 
 export type Line = {
   name: string;
@@ -13,7 +19,7 @@ export type ChartData = {
   /** The start of the interval of which each time is the middle, if they differ in length. */
   starts?: number[];
   lines: Line[];
-  /** Shown beside the lines in the readout and the table, and not drawn. */
+  /** Shown beside the lines in the tooltip and the table, and not drawn. */
   counts?: Line[];
   markers?: Marker[];
   /** Length of a step, in milliseconds. */

@@ -1,9 +1,8 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, SECRET, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Answers, problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const TITLE = "Payment destination";
 const SIGNATURE = "0123456789abcdef".repeat(8);
@@ -74,7 +73,7 @@ test("a rejected signature is explained and the destination stays unsigned", asy
     [`PUT ${OF_OWNED}/destination/signature`]: problem(403, "signature_wrong", "another wallet"),
   });
   await sign();
-  await screen.findByText(/another wallet/i);
+  await screen.findByText(errors.codes.signature_wrong);
   screen.getByText("Awaiting your wallet’s signature");
 });
 

@@ -1,9 +1,8 @@
 import { fireEvent, waitFor } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
+import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
 import { type Asked, problem } from "@/testing/render";
-
-afterEach(() => vi.unstubAllGlobals());
 
 const section = () => sectionOf("Worker labels");
 const LABEL_OF_RIG1 = `${OF_OWNED}/workers/rig1/label`;
@@ -68,11 +67,11 @@ test("a label that is too long is refused beside its field, and not sent", async
   expect(changes()).toEqual([]);
 });
 
-test("a refused label stays in its field, with the node's words", async () => {
+test("a refused label stays in its field, with an explanation", async () => {
   showOwned({ answers: { [`PUT ${LABEL_OF_RIG1}`]: problem(400, "refused", "too many labels") } });
   const { labels, field } = await edit("Cellar");
   fireEvent.submit(field);
-  expect((await labels.findByRole("alert")).textContent).toContain("too many labels");
+  expect((await labels.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(field).toHaveProperty("value", "Cellar");
 });
 

@@ -1,18 +1,17 @@
 import { fireEvent, screen } from "@testing-library/react";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { noteInvitation } from "@/api/invitation";
+import { errors } from "@/lib/messages/errors";
 import { referral } from "@/lib/messages/incentives";
 import { BOUND, CODE, OFF, ON, UNBOUND } from "@/testing/incentives";
 import { OF_OWNED, showOwned } from "@/testing/owner";
 import { problem } from "@/testing/render";
 
-afterEach(() => vi.unstubAllGlobals());
-
 const PATH = `${OF_OWNED}/referral`;
 const kept = () => localStorage.getItem("raftpool.referral");
 
 test.each([
-  ["refused", problem(409, "refused", "no such code"), /no such code/],
+  ["refused", problem(409, "refused", "no such code"), errors.codes.refused],
   ["not answered", problem(504, "outcome_unknown", "late"), /reloaded/],
 ])("a remembered code that is %s is kept until it is bound", async (_, failure, words) => {
   noteInvitation(`?ref=${CODE}`);

@@ -24,9 +24,6 @@ export const common = {
   retry: "Повторить",
   more: "Ещё",
   loadMore: "Показать ещё",
-  end: "Больше записей нет.",
-  all: "Все",
-  none: "Нет",
   unknown: "Неизвестно",
   whatIs: (name) => (name ? `Что означает «${name}»?` : "Что это означает?"),
   dataFrom: (clock) => `Не удалось обновить. Показаны данные на ${clock}.`,
@@ -48,26 +45,6 @@ export const common = {
     reload: "Обновить страницу",
   },
 } satisfies Translation<typeof english.common>;
-
-export const apiProblems = {
-  titles: {
-    not_found: "Не найдено",
-    too_many_requests: "Слишком много запросов",
-    busy: "Узел перегружен",
-    too_slow: "Время ожидания истекло",
-    challenge_refused: "Сообщение для подписи недействительно",
-    signature_wrong: "Неверная подпись",
-    session_required: "Подтвердите владение адресом",
-    refused: "Пул отклонил запрос",
-    not_accepted: "Кластер не принял запрос",
-    not_confirmed: "Узел не может подтвердить актуальность данных",
-    not_finalized: "Обновление пула не завершено",
-    login_required: "Требуется вход",
-    login_wrong: "Неверные данные для входа",
-    forbidden: "Нет доступа",
-  },
-  status: (status) => `Запрос завершился ошибкой HTTP ${status}.`,
-} satisfies Translation<typeof english.apiProblems>;
 
 export const durations = {
   seconds: (count) => `${count}\u00a0с`,
@@ -93,6 +70,8 @@ export const navigation = {
   rules: "Правила",
   account: "Аккаунт",
   logIn: "Войти",
+  search: "Поиск",
+  preferences: "Язык и тема",
 } satisfies Translation<typeof english.navigation>;
 
 export const connection = {
@@ -112,8 +91,7 @@ export const connection = {
   },
   servedBy: (node) => `Источник данных: ${node}`,
   node: (id) => `узел ${id}`,
-  cluster: (up, all) => `${up}/${all}`,
-  nodes: "узлов",
+  cluster: (up, all) => `${up}/${all} узлов`,
   singleNodeStates: { healthy: "Работает", degraded: "Сбои", no_quorum: "Офлайн" },
   clusterStates: {
     healthy: "Все узлы исправны.",
@@ -137,7 +115,6 @@ export const addresses = {
   clear: "Очистить историю",
   empty: "Введите адрес.",
   copy: "Копировать адрес",
-  anonymous: "аноним",
 } satisfies Translation<typeof english.addresses>;
 
 export const coins = {
@@ -151,12 +128,6 @@ export const qr = {
   show: "QR-код",
   title: "Откройте страницу на телефоне",
 } satisfies Translation<typeof english.qr>;
-
-export const units = {
-  get perDay() {
-    return `${coin.symbol} в день`;
-  },
-} satisfies Translation<typeof english.units>;
 
 export const footer = {
   promise: "Принятые шары не теряются. Выплаты не отправляются дважды.",
