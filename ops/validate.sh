@@ -86,12 +86,12 @@ in_copy_of_machine() {
     shift 2
     {
       mount -t tmpfs tmpfs "$copy"
-      mkdir "$copy/changes" "$copy/work" "$copy/root"
-      mount -t overlay -o "lowerdir=/,upperdir=$copy/changes,workdir=$copy/work" overlay "$copy/root"
-      mount --bind /dev "$copy/root/dev"
+      mkdir "$copy/changes" "$copy/work" "$copy/merged"
+      mount -t overlay -o "lowerdir=/,upperdir=$copy/changes,workdir=$copy/work" overlay "$copy/merged"
+      mount --bind /dev "$copy/merged/dev"
     } 2>/dev/null || exit 77
-    cp "$@" "$copy/root"
-    PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot "$copy/root" bash -euxc "$script"
+    cp "$@" "$copy/merged"
+    PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot "$copy/merged" bash -euxc "$script"
   ' copy "$temporary/copy" "$@" 2>"$temporary/copy.log" || {
     local state=$?
     [ "$(id -u)" = 0 ] || state=77
