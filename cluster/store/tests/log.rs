@@ -165,3 +165,13 @@ async fn truncated_and_purged_log_is_the_same_after_reopening() {
     assert_eq!(state.last_purged_log_id, Some(log_id(1, 9)));
     assert_eq!(state.last_log_id, Some(log_id(2, 21)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dropping_the_store_releases_its_directory_at_once() {
+    let directory = tempfile::tempdir().unwrap();
+    for index in 0..20 {
+        // Opening fails while a thread of the previous store still holds the directory's lock.
+        let mut log = open(directory.path()).log();
+        append_durably(&mut log, vec![blank(1, index)]).await;
+    }
+}

@@ -105,6 +105,17 @@ impl Writer {
     }
 }
 
+/// A thread that outlived the last handle would close RocksDB by itself, possibly while the process
+/// exits and destroys RocksDB's global state, which aborts it.
+impl Drop for Writer {
+    fn drop(&mut self) {
+        // A panic must not wait for a disk that hangs.
+        if !std::thread::panicking() {
+            self.stop();
+        }
+    }
+}
+
 fn spawn(
     name: &'static str,
     run: impl FnOnce() + Send + 'static,
