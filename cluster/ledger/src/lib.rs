@@ -20,7 +20,7 @@
 //! # Subjects
 //!
 //! Each subject, such as `shares`, `window`, `blocks`, `payouts` or `terms`, is a directory with its
-//! command handlers (`mod.rs`), queries (`view.rs`) and consistency checks (`verify.rs`).
+//! command handlers (its root module), queries (`view.rs`) and consistency checks (`verify.rs`).
 //!
 //! | Module | Contents |
 //! |---|---|
